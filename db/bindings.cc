@@ -43,45 +43,38 @@ absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
   }
 }
 
-// Counts the edits without which later WAL records cannot be replayed:
-// ingestions, and the creations and drops of column families.
-uint64_t ChangesOf(const DbDeps& deps) {
-  const uint64_t created = uint64_t{deps.versions.last_family()} + 1;
-  const uint64_t dropped = created - deps.versions.FamilyCount();
-  return deps.metrics.Sum(Counter::kIngestions) + created + dropped;
+// Makes the last edit of the manifest say whether the files are held, and
+// which WALs are empty.
+absl::Status RecordEmptyLogs(const DbDeps& deps) {
+  LISSOM_RETURN_IF_ERROR(deps.writes.latched());
+  const DbState::Editing editing(deps.state, StallCause::kManifest);
+  absl::Status status = deps.versions.RecordEmptyLogs();
+  if (!status.ok()) deps.writes.Latch(status);
+  return status;
 }
 
-// Returns the state of the manifest. If files are held, its logs are frozen.
-absl::StatusOr<ManifestState> StateForCopy(const DB& db, bool only_logs) {
+// Returns the state of the manifest. If files are held, it has only the WALs
+// that get no more records.
+absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   if (!HoldsFiles(db)) return CurrentManifestOf(db);
   const DbDeps& deps = WriterOf(db)->deps();
+  WritePath& writes = deps.writes;
   ManifestState state;
-  const absl::Status status = deps.writes.RunExclusive([&] {
-    // After an error the logs get no more records.
-    deps.sealer.FreezeLogs().IgnoreError();
+  const auto end_logs = [&]() -> absl::Status {
+    if (writes.logs().FirstEmpty() > writes.log_number())
+      LISSOM_RETURN_IF_ERROR(deps.sealer.SealMemtables({}, /*more=*/false));
+    LISSOM_RETURN_IF_ERROR(RecordEmptyLogs(deps));
     state = deps.versions.PinState().state;
-    const FileHold::Listing listed = deps.hold->listing();
-    if (!only_logs && !state.logs.empty()) {
-      deps.hold->set_listing({state.logs.back().number, ChangesOf(deps)});
-    } else if (listed.last_log != 0 && listed.changes != ChangesOf(deps)) {
-      std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
-        return log.number > listed.last_log;
-      });
-      state.min_log_number =
-          std::min(state.min_log_number, listed.last_log + 1);
-    }
+    std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
+      return log.number >= writes.log_number();
+    });
     return absl::OkStatus();
-  });
+  };
+  const absl::Status status = writes.RunIfWritable(
+      [&] { return writes.WithoutManifestStalls(end_logs); });
+  // After an error, no WAL gets a record.
   if (!status.ok()) return CurrentManifestOf(db);
   return state;
-}
-
-NamedFiles LogsIn(const ManifestState& state) {
-  NamedFiles files = {.min_log_number = state.min_log_number};
-  for (const VersionEdit::LogCreated& log : state.logs) {
-    files.logs.push_back(WalFileName("", log.number));
-  }
-  return files;
 }
 
 }  // namespace
@@ -130,7 +123,14 @@ bool HoldFiles(DB& db) {
   FileHold* const hold = HoldOf(db);
   if (hold == nullptr) return false;
   hold->Begin();
-  WriterOf(db)->deps().sealer.NoteHold();
+  const DbDeps& deps = WriterOf(db)->deps();
+  deps.sealer.NoteHold();
+  if (!deps.state.BeginFileWork()) return true;
+  // The program may have flushed already, and copy no WAL. An error that lasts
+  // fails the next write.
+  if (deps.writes.logs().FirstEmpty() <= deps.versions.min_log_number())
+    RecordEmptyLogs(deps).IgnoreError();
+  deps.state.EndFileWork();
   return true;
 }
 
@@ -141,6 +141,7 @@ void ReleaseFiles(DB& db, bool ends_all) {
   deps.hold->End(ends_all);
   if (!deps.state.BeginFileWork()) return;
   deps.cleaner.DeleteObsoleteFiles();  // The logs go, and puts may find space.
+  if (!HoldsFiles(db)) RecordEmptyLogs(deps).IgnoreError();
   deps.state.EndFileWork();
 }
 
@@ -150,21 +151,17 @@ bool HoldsFiles(const DB& db) {
 }
 
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
-  LISSOM_ASSIGN_OR_RETURN(const ManifestState state,
-                          StateForCopy(db, /*only_logs=*/false));
-  NamedFiles files = LogsIn(state);
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, StateForCopy(db));
+  NamedFiles files = {.min_log_number = state.min_log_number};
+  for (const VersionEdit::LogCreated& log : state.logs) {
+    files.logs.push_back(WalFileName("", log.number));
+  }
   files.manifest = ManifestFileName("", state.manifest_number);
   files.manifest_bytes = state.manifest_bytes;
   for (const DataFile& file : DataFilesOf(state.tables)) {
     files.data_files.push_back(file.PathIn(""));
   }
   return files;
-}
-
-absl::StatusOr<NamedFiles> NamedLogsOf(const DB& db) {
-  LISSOM_ASSIGN_OR_RETURN(const ManifestState state,
-                          StateForCopy(db, /*only_logs=*/true));
-  return LogsIn(state);
 }
 
 void ReleaseEvents(DB& db) {

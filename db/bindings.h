@@ -57,7 +57,9 @@ absl::Status IngestWithWriteTimes(
     std::span<const std::pair<ColumnFamily, std::string>> files);
 
 // No table, blob file, log or manifest is removed until each hold is released.
-// Feeds can read these logs. False: `db` was opened without can_hold_files.
+// Feeds can read these logs, and a copy of the directory does not need WALs
+// that were empty at the last edit. False: `db` was opened without
+// can_hold_files.
 bool HoldFiles(DB& db);
 // Ends one hold, or all. Without a hold it does nothing.
 void ReleaseFiles(DB& db, bool ends_all);
@@ -72,12 +74,10 @@ struct NamedFiles {
   std::vector<std::string> logs = {};        // Oldest first.
   uint64_t min_log_number = 0;  // Logs with lower numbers are obsolete.
 };
-// While files are held, no later write goes to the listed logs, and the call
-// may wait like a write.
+// While files are held, it switches to a new WAL if the current one has
+// records, and lists only the WALs that no later write changes. It may then
+// wait like a write. A copy may add the WALs of later calls.
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db);
-// Sets only `logs` and `min_log_number`. It omits the logs after the last
-// NamedFilesOf of this hold if they may need a later part of the manifest.
-absl::StatusOr<NamedFiles> NamedLogsOf(const DB& db);
 
 // See BindingOptions::holds_events. Throws no exception.
 void ReleaseEvents(DB& db);

@@ -79,6 +79,10 @@ DbImpl::DbImpl(OpenedDb parts)
   parts_.versions->RecordExpiredTimesOf([snapshots = snapshots_] {
     return snapshots->eras().current().Expired();
   });
+  parts_.versions->RecordEmptyLogsOf([this] {
+    const bool is_held = parts_.hold != nullptr && parts_.hold->is_held();
+    return is_held ? writes_->logs().FirstEmpty() : 0;
+  });
   logs_.kept().Adopt(std::exchange(parts_.kept_logs, {}));
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -282,25 +286,26 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   if (handle != nullptr) {
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
   }
-  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only.get()));
-  controller_.AwaitRoomToSeal(only.get());
-  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive(
-      [&] { return controller_.SealChanged(only.get()); }));
-  if (!options.wait) return absl::OkStatus();
-  return flushes_.WaitForFlush(only.get());
+  // A program that holds the files may be about to copy them without the WALs.
+  return FlushFamilies(only.get(), options.wait,
+                       /*releases_logs=*/parts_.hold && parts_.hold->is_held());
 }
 
-absl::Status DbImpl::FlushAndReleaseLogs() {
-  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
-  controller_.AwaitRoomToSeal(nullptr);
-  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([this]() -> absl::Status {
-    if (writes_->logs().is_empty() || !sealer_.ChangedKeyspaces().empty())
-      return controller_.SealChanged(nullptr);
+absl::Status DbImpl::FlushFamilies(const Family* only, bool waits,
+                                   bool releases_logs) {
+  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only));
+  controller_.AwaitRoomToSeal(only);
+  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([&]() -> absl::Status {
+    if (!releases_logs || writes_->logs().is_empty() ||
+        !sealer_.ChangedKeyspaces().empty()) {
+      return controller_.SealChanged(only);
+    }
     // No memtable needs these WALs, for example because its family was dropped.
+    only = nullptr;
     LISSOM_RETURN_IF_ERROR(writes_->latched());
     return sealer_.SealMemtables({}, /*more=*/false);
   }));
-  return flushes_.WaitForFlush(nullptr);
+  return waits ? flushes_.WaitForFlush(only) : absl::OkStatus();
 }
 
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
@@ -316,8 +321,10 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
     return absl::InvalidArgumentError("the range ends before it begins");
   }
   RangeCompaction call(deps_, *family, options, begin, end);
-  LISSOM_RETURN_IF_ERROR(call.is_thorough() ? FlushAndReleaseLogs()
-                                            : Flush({}, &handle));
+  LISSOM_RETURN_IF_ERROR(
+      call.is_thorough()
+          ? FlushFamilies(nullptr, /*waits=*/true, /*releases_logs=*/true)
+          : Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(call.Run());
   space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();

@@ -130,8 +130,10 @@ class DbImpl final : public DbCore,
   void Start();
   WritePathDeps WriteDeps();
   DbDeps SharedDeps();
-  // Flushes all column families. No WAL with an earlier write is needed then.
-  absl::Status FlushAndReleaseLogs();
+  // Flushes this column family, or all if it is null. `releases_logs`: if no
+  // memtable has changes, the WALs with records are replaced all the same.
+  absl::Status FlushFamilies(const Family* only, bool waits,
+                             bool releases_logs);
 
   void FlushSoon() override { triggers_.FlushSoon(); }
 

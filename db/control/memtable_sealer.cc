@@ -158,29 +158,6 @@ void MemtableSealer::NoteHold() {
   writes.RunIfWritable(fix_start).IgnoreError();
 }
 
-absl::Status MemtableSealer::FreezeLogs() {
-  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  deps_.logs.CancelNext();
-  LISSOM_RETURN_IF_ERROR(
-      deps_.writes.WithoutManifestStalls([this] { return WaitForLogJob({}); }));
-  deps_.logs.TakeNext().reset();
-  frozen_log_ = deps_.writes.log_number();
-  deps_.writes.NeedRoom();
-  return deps_.writes.EndLog();
-}
-
-bool MemtableSealer::IsLogFrozen() const {
-  return frozen_log_ == deps_.writes.log_number() && deps_.hold->is_held();
-}
-
-absl::Status MemtableSealer::LeaveFrozenLog(const WaitLimit& wait_limit) {
-  if (!IsLogFrozen()) return absl::OkStatus();
-  // As for a reused log, this wait must not reject a write.
-  return deps_.writes.ForReusedLog(wait_limit, [this](const WaitLimit& limit) {
-    return SealMemtables({}, /*more=*/false, limit);
-  });
-}
-
 void MemtableSealer::NoteGrowth() {
   const auto is_half_full = [](const FamilyMemtable& active) {
     // The second half of a smaller one is full before the job has ended.
@@ -339,7 +316,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.
-  const bool only_switches = sealing.empty() && IsLogFrozen();
+  const bool only_switches = sealing.empty() && !ChangedKeyspaces().empty();
   if (!only_switches) {
     if (deps_.writes.last_sequence() == last_seal_) deps_.writes.TakeSequence();
     last_seal_ = deps_.writes.last_sequence();

@@ -55,6 +55,8 @@ class MemtableSealer {
   // refused. `more`: more memtables will probably be sealed soon, so the next
   // log is created in the background. If `wait_limit` ends while jobs keep the
   // seal from getting its log, nothing is sealed, and writes are not refused.
+  // Without any keyspace, it switches to a new WAL. The old ones are then
+  // removed, unless a memtable needs them.
   absl::Status SealMemtables(const Keyspaces& sealing, bool more,
                              const WaitLimit& wait_limit = {});
   // The same for all memtables that have changes, unless a flush runs or the
@@ -71,13 +73,6 @@ class MemtableSealer {
   // start of a log, so a log continues each manifest that was copied before it.
   // May wait like a write.
   void NoteHold();
-  // Ends the current log and gives up the prepared one. While files are held,
-  // no later batch goes to a log that the manifest names now. The next log is
-  // created only when a write needs it, so an idle database does not change.
-  absl::Status FreezeLogs();
-  bool IsLogFrozen() const;
-  // Switches to a new log if the current one is frozen. Call it before a write.
-  absl::Status LeaveFrozenLog(const WaitLimit& wait_limit);
   // As WriteOwner::BeginMemtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
@@ -113,7 +108,6 @@ class MemtableSealer {
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
   uint64_t reused_log_ = 0;    // The last one that a seal has reused.
-  uint64_t frozen_log_ = 0;    // The last one that FreezeLogs has ended.
   uint64_t followed_log_ = 0;  // The last one whose successor was asked for.
   absl::Status job_failure_ ABSL_GUARDED_BY(db_mutex);  // For PrepareLog.
   BackgroundJob log_job_;

@@ -10,8 +10,6 @@ namespace lissom {
 
 absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit,
                                        const WriteRequest* request) {
-  // If this call fails, the next leader must not write to that log either.
-  if (deps_.sealer.IsLogFrozen()) deps_.writes.NeedRoom();
   Keyspaces full = deps_.sealer.FullKeyspaces(seal);
   // A large batch keeps its place. Outside the queue, smaller writes would
   // always take the room that it waits for.
@@ -24,7 +22,6 @@ absl::Status WriteController::MakeRoom(bool seal, const WaitLimit& wait_limit,
   // A large batch would have to wait until these are flushed.
   if (full.empty() && wait_limit.large_bytes == 0) full = RequestedKeyspaces();
   LISSOM_RETURN_IF_ERROR(WaitAndSeal(full, wait_limit));
-  LISSOM_RETURN_IF_ERROR(deps_.sealer.LeaveFrozenLog(wait_limit));
   // The memtable that was just sealed may be large, too.
   return wait_limit.large_bytes == 0 || full.empty()
              ? absl::OkStatus()

@@ -18,7 +18,6 @@ void FileHold::Begin() {
 void FileHold::End(bool ends_all) {
   MutexLock lock(mu_);
   holds_ = ends_all ? 0 : std::max(holds_ - 1, 0);
-  if (holds_ == 0) listing_ = {};
   is_quiet_.SignalAll();
   // A new hold may begin during each removal.
   while (holds_ == 0 && !held_.empty()) RemoveIfHeld(held_.begin()->first);
@@ -32,16 +31,6 @@ bool FileHold::is_held() const {
 uint64_t FileHold::data_bytes() const {
   MutexLock lock(mu_);
   return data_bytes_;
-}
-
-FileHold::Listing FileHold::listing() const {
-  MutexLock lock(mu_);
-  return listing_;
-}
-
-void FileHold::set_listing(const Listing& listing) {
-  MutexLock lock(mu_);
-  if (holds_ > 0) listing_ = listing;
 }
 
 // Temporary files are not held: one of them is removed to free disk space. Nor

@@ -32,15 +32,6 @@ class FileHold final : public ForwardingFileSystem {
   bool is_held() const;
   uint64_t data_bytes() const;  // Of the held tables and blob files.
 
-  // Describes the manifest that was last listed for a copy. The end of the last
-  // hold clears it.
-  struct Listing {
-    uint64_t last_log = 0;  // 0: no manifest was listed.
-    uint64_t changes = 0;   // Ingestions, and created or dropped families.
-  };
-  Listing listing() const;
-  void set_listing(const Listing& listing);
-
   absl::Status RemoveFile(const std::string& path,
                           const IoContext& context) override;
   // These two first remove a held file that has the new name.
@@ -67,7 +58,6 @@ class FileHold final : public ForwardingFileSystem {
   // The paths of the held files, each with its part of data_bytes_.
   std::map<std::string, uint64_t> held_ ABSL_GUARDED_BY(mu_);
   uint64_t data_bytes_ ABSL_GUARDED_BY(mu_) = 0;
-  Listing listing_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace lissom

@@ -432,7 +432,8 @@ std::vector<std::string> WarningsOfEnds(const ManifestState& manifest,
 absl::Status CheckHasIngestions(const ManifestState& manifest,
                                 const LogReplayResult& replay,
                                 const std::string& directory) {
-  if (replay.confirmed_ingestion <= manifest.last_sequence) {
+  if (replay.confirmed_ingestion <= manifest.last_sequence ||
+      manifest.may_be_copy) {
     return absl::OkStatus();
   }
   return CorruptionError(

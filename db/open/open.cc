@@ -390,15 +390,12 @@ class Opener {
       edit.logs_created.push_back({.number = first.number, .id = first.id});
       edit.next_file_number = first.number + 1;
     }
-    // A program that copies held files may read CURRENT at any time.
-    const auto is_held = [hold = hold_] { return hold && hold->is_held(); };
     // With this switch of CURRENT the replayed logs are not needed any more. So
     // the bytes of a torn log are never read again.
     LISSOM_ASSIGN_OR_RETURN(session.versions,
                             VersionSet::Create({.source = source_,
                                                 .families = std::move(families),
-                                                .random_seed = seed,
-                                                .keeps_manifest = is_held},
+                                                .random_seed = seed},
                                                manifest, edit, switched));
     if (session.log != nullptr) return session;
     // Beside a manifest with one edit, a log with a later number means damage.

@@ -74,7 +74,7 @@ absl::StatusOr<FamilySources> SourcesOfFamilies(
 
 ReplayMemtables::ReplayMemtables(const ManifestState& manifest,
                                  const FamilySources& sources)
-    : last_family_(manifest.last_family) {
+    : last_family_(manifest.may_be_copy ? UINT32_MAX : manifest.last_family) {
   for (const auto& [id, source] : sources) {
     families_[id] = {.source = source,
                      .flushed = FlushedSequence(manifest, id)};

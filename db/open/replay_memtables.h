@@ -86,7 +86,7 @@ class ReplayMemtables {
 
   std::map<uint32_t, Family> families_;  // By id.
   size_t content_bytes_ = 0;
-  const uint32_t last_family_;
+  const uint32_t last_family_;  // Changes of later families are corruption.
 };
 
 }  // namespace lissom

@@ -35,9 +35,9 @@ class EditPrefix {
       edits_ = ordinal;
       bytes_ = reader->offset();
     }
-    LISSOM_ASSIGN_OR_RETURN(const uint64_t synced,
-                            ReadSyncedEdit(files, directory, number));
-    return edits_ >= synced &&
+    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                            files.ListDirectory(directory));
+    return edits_ >= SyncedEditIn(names, number) &&
                    reader->end().kind == LogReader::End::Kind::kClean
                ? absl::OkStatus()
                : absl::DataLossError("the end of the manifest is invalid");

@@ -628,8 +628,10 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   const std::string path = ManifestFileName(directory, number);
   LISSOM_RETURN_IF_ERROR(
       CheckIsFile(file_system, path, "is missing, but CURRENT names it"));
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t synced,
-                          ReadSyncedEdit(file_system, directory, number));
+  // A writer may be running. What it creates or removes only after an edit must
+  // therefore be listed before the edits are read.
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          file_system.ListDirectory(directory));
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<LogReader> reader,
       LogReader::Open(file_system, path, LogKind::kManifest, number));
@@ -638,6 +640,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   TablesByNumber tables;
   LogRecord record;
   uint64_t ordinal = 0;
+  uint64_t first_empty_log = 0;
   while (true) {
     const uint64_t offset = reader->offset();
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
@@ -656,12 +659,13 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     if (!numbers.complete() || numbers.next_file_number() <= number) {
       return CorruptionError(path, offset, "the first edit is incomplete");
     }
+    first_empty_log = edit->first_empty_log;
   }
   LISSOM_RETURN_IF_ERROR(CheckEnd(*reader, path));
   if (ordinal == 0) {
     return CorruptionError(path, reader->end().offset, "has no first edit");
   }
-  if (ordinal < synced) {
+  if (ordinal < SyncedEditIn(names, number)) {
     return CorruptionError(path, reader->end().offset,
                            "an edit that was synced is corrupt or missing");
   }
@@ -671,6 +675,14 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   state.manifest_bytes = reader->end().offset;
   state.manifest_edits = ordinal;
   state.is_torn = reader->end().kind != LogReader::End::Kind::kClean;
+  state.may_be_copy = first_empty_log != 0;
+  std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
+    if (!state.may_be_copy || log.number < first_empty_log) return false;
+    const std::string wal = WalFileName(directory, log.number);
+    const absl::StatusOr<FileInfo> info = file_system.GetFileInfo(wal);
+    return info.ok() && info->type == FileInfo::Type::kAbsent &&
+           std::ranges::count(names, wal.substr(wal.rfind('/') + 1)) == 0;
+  });
   return state;
 }
 

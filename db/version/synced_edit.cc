@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <vector>
 
 #include "db/filename.h"
 #include "util/status_macros.h"
@@ -24,11 +23,7 @@ absl::StatusOr<bool> SyncedEditWriter::Write(FileSystem& file_system,
   return true;
 }
 
-absl::StatusOr<uint64_t> ReadSyncedEdit(FileSystem& file_system,
-                                        const std::string& directory,
-                                        uint64_t manifest) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          file_system.ListDirectory(directory));
+uint64_t SyncedEditIn(std::span<const std::string> names, uint64_t manifest) {
   uint64_t edit = 0;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> file = ParseFileName(name);

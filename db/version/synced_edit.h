@@ -6,6 +6,7 @@
 #define LISSOM_DB_VERSION_SYNCED_EDIT_H_
 
 #include <cstdint>
+#include <span>
 #include <string>
 
 #include "absl/status/status.h"
@@ -27,11 +28,9 @@ class SyncedEditWriter {
   std::string last_path_;
 };
 
-// Returns how many edits the manifest has at least. Beside a writer, call it
-// before you open the manifest.
-absl::StatusOr<uint64_t> ReadSyncedEdit(FileSystem& file_system,
-                                        const std::string& directory,
-                                        uint64_t manifest);
+// Returns how many edits the manifest has at least, by the names in the
+// directory. Beside a writer, list them before you open the manifest.
+uint64_t SyncedEditIn(std::span<const std::string> names, uint64_t manifest);
 
 }  // namespace lissom
 

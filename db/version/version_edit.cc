@@ -41,6 +41,7 @@ constexpr uint8_t kFlushedFamily = Must(14);
 constexpr uint8_t kRemovedFamilyTable = Must(15);
 constexpr uint8_t kExpiredTime = Must(19);
 constexpr uint8_t kExpiryJump = Must(20);
+constexpr uint8_t kFirstEmptyLog = May(21);
 
 // The fields of a table. A reader may skip those that only guide compactions,
 // but not those that change what the table contains.
@@ -512,6 +513,8 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
     case kExpiredTime:
       return to->expired_time == 0 && ReadNumber(value, &to->expired_time) &&
              to->expired_time != 0;
+    case kFirstEmptyLog:
+      return ReadNumber(value, &to->first_empty_log);
     case kExpiryJump:
       return ReadExpiryJump(value, &to->expiry_jumps.emplace_back());
     case kLogCreated:
@@ -587,6 +590,7 @@ std::string VersionEdit::Encode() const {
   append_optional(kFlushedSequence, flushed_sequence);
   append_optional(kLastSequence, last_sequence);
   AppendNumberUnlessZero(&out, kExpiredTime, expired_time);
+  AppendNumberUnlessZero(&out, kFirstEmptyLog, first_empty_log);
   std::string value;
   for (const ExpiryJump& jump : expiry_jumps) {
     value.clear();

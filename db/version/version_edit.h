@@ -102,6 +102,11 @@ struct VersionEdit {
   // Earlier times for newer values. Those of the edit that counts replace all
   // others.
   std::vector<ExpiryJump> expiry_jumps;
+  // Only while a program holds the files to copy them, and otherwise 0: the
+  // WALs from this number on have no record yet. If this is the last edit, the
+  // directory may be such a copy. It may then lack these WALs, or have them
+  // with records that belong to later edits.
+  uint64_t first_empty_log = 0;
   // Not stored. No other file would show the loss of this edit, so VersionSet
   // notes in the directory that it was synced (synced_edit.h).
   bool needs_proof = false;

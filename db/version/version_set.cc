@@ -140,6 +140,9 @@ struct VersionSet::Rep {
   std::atomic<uint64_t> manifest_bytes{0};  // Relaxed: only a number.
   uint64_t roll_bytes ABSL_GUARDED_BY(apply_mu) = 0;
   std::function<ExpiredTimes()> expired_times ABSL_GUARDED_BY(apply_mu);
+  std::function<uint64_t()> first_empty_log ABSL_GUARDED_BY(apply_mu);
+  uint64_t recorded_empty_log ABSL_GUARDED_BY(apply_mu) =
+      0;  // By the last edit.
   bool last_edit_had_time ABSL_GUARDED_BY(apply_mu) = false;  // Of expiry.
   // An edit of this manifest may have dropped keys.
   bool has_removed_keys ABSL_GUARDED_BY(apply_mu) = false;
@@ -389,6 +392,7 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   for (const ExpiryJump& jump : edit.expiry_jumps) {
     RaiseTo(last_sequence, jump.after);
   }
+  if (first_empty_log != nullptr) edit.first_empty_log = first_empty_log();
   edit.needs |= edit.FeaturesOfFields();
   edit.next_file_number = next_file_number.load(std::memory_order_relaxed);
   edit.last_sequence = last_sequence.load(std::memory_order_relaxed);
@@ -430,10 +434,18 @@ VersionEdit VersionSet::Rep::SnapshotAfter(const Step& step) {
 }
 
 absl::Status VersionSet::Rep::Write(Step& step) {
-  const bool needs_proof = std::exchange(step.edit.needs_proof, false);
+  const bool is_held = step.edit.first_empty_log != 0;
+  bool needs_proof = std::exchange(step.edit.needs_proof, false);
+  // If the edits from this one on were lost, the rest would pass for a copy,
+  // and the WAL would not show that an ingestion is missing.
+  if (std::exchange(recorded_empty_log, step.edit.first_empty_log) != 0) {
+    needs_proof |=
+        !is_held || std::ranges::any_of(step.edit.added, [](const auto& added) {
+          return added.table.global_sequence != 0;
+        });
+  }
   last_edit_had_time = step.edit.expired_time != 0;
-  if ((must_roll || manifest->size() > roll_bytes) &&
-      (deps.keeps_manifest == nullptr || !deps.keeps_manifest())) {
+  if ((must_roll || manifest->size() > roll_bytes) && !is_held) {
     if (must_roll) return Roll(step);
     const uint64_t fresh_bytes = SnapshotAfter(step).Encode().size();
     if (manifest->size() > 2 * fresh_bytes) return Roll(step);
@@ -454,6 +466,7 @@ absl::Status VersionSet::Rep::Write(Step& step) {
   VersionEdit empty;
   empty.next_file_number = step.edit.next_file_number;
   empty.last_sequence = step.edit.last_sequence;
+  empty.first_empty_log = step.edit.first_empty_log;
   return manifest->Append(empty.Encode());
 }
 
@@ -476,6 +489,7 @@ absl::Status VersionSet::Rep::StartManifest(const Step& step, uint64_t number,
       ManifestWriter::Install(*deps.source->file_system, deps.source->directory,
                               number, NewFileId(), record, switched));
   has_removed_keys = must_roll = false;
+  recorded_empty_log = 0;
   roll_bytes = std::max<uint64_t>(deps.manifest_roll_bytes, 2 * record.size());
   manifest_bytes.store(manifest->size(), std::memory_order_relaxed);
   return absl::OkStatus();
@@ -704,6 +718,20 @@ ExpiredTimes VersionSet::expired_times() const {
 void VersionSet::RecordExpiredTimesOf(std::function<ExpiredTimes()> now) {
   MutexLock lock(rep_->apply_mu);
   rep_->expired_times = std::move(now);
+}
+
+void VersionSet::RecordEmptyLogsOf(std::function<uint64_t()> now) {
+  MutexLock lock(rep_->apply_mu);
+  rep_->first_empty_log = std::move(now);
+}
+
+absl::Status VersionSet::RecordEmptyLogs() {
+  {
+    MutexLock lock(rep_->apply_mu);
+    if (rep_->first_empty_log() == rep_->recorded_empty_log)
+      return absl::OkStatus();
+  }
+  return Apply(VersionEdit());
 }
 
 FileId VersionSet::NewFileId() { return rep_->NewFileId(); }

@@ -42,8 +42,6 @@ class VersionSet {
     // When the manifest is larger than this, and more than twice as large as a
     // new one would be, a new manifest is written.
     uint64_t manifest_roll_bytes = uint64_t{4} << 20;
-    // While this returns true, only Resume writes a new manifest. May be null.
-    std::function<bool()> keeps_manifest = nullptr;
   };
 
   // Creates a VersionSet with `state` and then `edit`. Writes a new manifest
@@ -155,6 +153,11 @@ class VersionSet {
   // From now on each edit, and PinState, record what `now` returns, if that has
   // changed. `now` must not call the VersionSet.
   void RecordExpiredTimesOf(std::function<ExpiredTimes()> now);
+  // The same for VersionEdit::first_empty_log. While `now` does not return 0,
+  // only Resume writes a new manifest, because a program may be copying it.
+  void RecordEmptyLogsOf(std::function<uint64_t()> now);
+  // Writes an edit unless the last one has the present first_empty_log.
+  absl::Status RecordEmptyLogs();
 
   // Syncs and closes the manifest. Returns the latched failure, if there is
   // one. After this, Apply returns kCancelled. Unless `last_edit_matters`,

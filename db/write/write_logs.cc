@@ -277,6 +277,12 @@ void WriteLogs::CloseReleased() {
   }
 }
 
+uint64_t WriteLogs::FirstEmpty() const {
+  MutexLock lock(mu_);
+  const uint64_t size = current_bytes_.load(std::memory_order_relaxed);
+  return log_->header().number + (size == header_bytes_ ? 0 : 1);
+}
+
 void WriteLogs::CountOlder() {
   uint64_t bytes = 0;
   for (const auto& log : older_) {

@@ -126,6 +126,8 @@ class WriteLogs {
   // Closes the released logs. This may take a while: closing the last handle of
   // a removed file frees its pages, which takes 6 ms for 64 MiB.
   void CloseReleased() ABSL_LOCKS_EXCLUDED(mu_);
+  // The logs from this number on have no record.
+  uint64_t FirstEmpty() const ABSL_LOCKS_EXCLUDED(mu_);
   // Bytes of the logs that are not released.
   uint64_t bytes() const {
     return current_bytes_.load(std::memory_order_relaxed) +
@@ -168,8 +170,8 @@ class WriteLogs {
   std::atomic<uint64_t> current_bytes_;
   std::atomic<uint64_t> older_bytes_{0};  // Changes under mu_.
 
-  Mutex close_mu_;  // Held by CloseSynced, during I/O. Taken before mu_.
-  Mutex mu_;        // No other lock is taken under it, except in Await.
+  Mutex close_mu_;    // Held by CloseSynced, during I/O. Taken before mu_.
+  mutable Mutex mu_;  // No other lock is taken under it, except in Await.
   CondVar synced_;
   // The logs before the current one, oldest first. Those below release_below_
   // are released. A thread that uses one of the others holds a shared_ptr to
@@ -186,9 +188,8 @@ class WriteLogs {
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 
   LogStart start_;
-  // Only the leader uses these two.
-  uint64_t header_bytes_ = log_->size();
-  SequenceNumber reused_at_ = 0;
+  uint64_t header_bytes_ = log_->size();  // It is shared like log_.
+  SequenceNumber reused_at_ = 0;          // For the leader.
 };
 
 [[gnu::always_inline]] inline absl::Status WriteLogs::Write() {

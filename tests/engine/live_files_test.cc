@@ -44,9 +44,7 @@ class LiveFilesTest : public ::testing::Test {
   }
 
   NamedFiles List() { return *bindings::NamedFilesOf(*db_); }
-  std::vector<std::string> ListLogs() {
-    return bindings::NamedLogsOf(*db_)->logs;
-  }
+  std::vector<std::string> ListLogs() { return List().logs; }
   void RunTasks() {
     while (executor_->RunOne()) {
     }
@@ -83,9 +81,35 @@ class LiveFilesTest : public ::testing::Test {
     for (const auto& [name, bytes] : files) {
       ASSERT_OK(copy->SetBytes("/db" + name, bytes));
     }
+    const auto reader = DB::OpenReadOnly(OptionsOn(copy), "/db");
+    ASSERT_OK(reader);
+    EXPECT_OK((*reader)->Get(key));
     const auto db = DB::Open(OptionsOn(copy), "/db");
     ASSERT_OK(db);
     EXPECT_OK((*db)->Get(key));
+  }
+  // Returns a copy of the directory without the files that have `part` in
+  // their names.
+  std::shared_ptr<MemoryFileSystem> CopyWithout(const std::string& part) {
+    auto copy = memory_->CrashImageNow(CrashPolicy::Everything());
+    for (const std::string& path : copy->Files()) {
+      if (path.find(part) != std::string::npos) {
+        EXPECT_OK(copy->RemoveFile(path, {}));
+      }
+    }
+    return copy;
+  }
+  // Reads `key` from a copy without WALs, first read-only.
+  absl::Status GetWithoutLogs(const std::string& key) {
+    const Options options = OptionsOn(CopyWithout(".log"));
+    const auto reader = DB::OpenReadOnly(options, "/db");
+    if (reader.ok()) {
+      EXPECT_OK((*reader)->CatchUp());
+      EXPECT_OK((*reader)->Get(key));
+    }
+    const auto db = DB::Open(options, "/db");
+    EXPECT_EQ(reader.status().code(), db.status().code());
+    return db.ok() ? (*db)->Get(key).status() : db.status();
   }
 
   std::shared_ptr<MemoryFileSystem> memory_ =
@@ -114,6 +138,68 @@ TEST_F(LiveFilesTest, CopyOpensAfterAWriteToANewFamily) {
   EXPECT_EQ(ListLogs(), later.logs);
 }
 
+TEST_F(LiveFilesTest, CopiesMayOverlap) {
+  const NamedFiles first = List();
+  Ingest();
+  WriteToNewFamily();
+  ASSERT_TRUE(bindings::HoldFiles(*db_));
+  const NamedFiles second = List();
+  ExpectInCopy(first, "before", ListLogs());
+  ExpectInCopy(second, "ingested", ListLogs());
+}
+
+TEST_F(LiveFilesTest, ACopyAfterAFlushNeedsNoLog) {
+  ASSERT_OK(db_->Flush());
+  EXPECT_OK(GetWithoutLogs("before"));
+  ASSERT_OK(db_->CompactRange({}, nullptr, nullptr));
+  EXPECT_OK(GetWithoutLogs("before"));
+}
+
+TEST_F(LiveFilesTest, TheFlushMayComeBeforeTheHold) {
+  bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+  ASSERT_OK(db_->Flush());
+  EXPECT_TRUE(absl::IsDataLoss(GetWithoutLogs("before")));
+  ASSERT_TRUE(bindings::HoldFiles(*db_));
+  EXPECT_OK(GetWithoutLogs("before"));
+}
+
+TEST_F(LiveFilesTest, AFlushReplacesALogThatNoMemtableNeeds) {
+  ASSERT_OK(db_->Flush());
+  const ColumnFamily brief = *db_->CreateColumnFamily({}, "brief");
+  ASSERT_OK(db_->Put({}, brief, "key", ""));
+  ASSERT_OK(db_->DropColumnFamily(brief));
+  ASSERT_OK(db_->Flush({}, db_->DefaultColumnFamily()));
+  EXPECT_OK(GetWithoutLogs("before"));
+}
+
+TEST_F(LiveFilesTest, AnyOtherMissingLogIsDataLoss) {
+  // It had a record at the last edit.
+  ASSERT_OK(db_->CreateColumnFamily({}, "new"));
+  EXPECT_TRUE(absl::IsDataLoss(GetWithoutLogs("before")));
+  // The hold has ended.
+  ASSERT_OK(db_->Flush());
+  bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+  ASSERT_OK(db_->Put({.sync = true}, "after", ""));
+  EXPECT_TRUE(absl::IsDataLoss(GetWithoutLogs("before")));
+}
+
+TEST_F(LiveFilesTest, AManifestThatHasLostEditsDoesNotPassForACopy) {
+  const auto open_cut = [this](const NamedFiles& list) {
+    const auto copy = memory_->CrashImageNow(CrashPolicy::Everything());
+    const std::string path = "/db" + list.manifest;
+    EXPECT_OK(copy->SetBytes(
+        path, copy->GetBytes(path)->substr(0, list.manifest_bytes)));
+    return DB::Open(OptionsOn(copy), "/db").status();
+  };
+  ASSERT_OK(db_->Flush());
+  const NamedFiles before_ingestion = List();
+  Ingest();
+  EXPECT_TRUE(absl::IsDataLoss(open_cut(before_ingestion)));
+  const NamedFiles before_release = List();
+  bindings::ReleaseFiles(*db_, /*ends_all=*/true);
+  EXPECT_TRUE(absl::IsDataLoss(open_cut(before_release)));
+}
+
 TEST_F(LiveFilesTest, ALaterListOfLogsAddsTheWritesInBetween) {
   const NamedFiles list = List();
   ASSERT_OK(db_->Put({}, "between", ""));
@@ -122,7 +208,7 @@ TEST_F(LiveFilesTest, ALaterListOfLogsAddsTheWritesInBetween) {
   ExpectInCopy(list, "between", logs);
 }
 
-TEST_F(LiveFilesTest, NeitherTheCurrentNorThePreparedLogChanges) {
+TEST_F(LiveFilesTest, NoListedLogChanges) {
   const auto follower = *DB::OpenReadOnly(OptionsOn(memory_), "/db");
   const std::string value(10'000, 'v');
   for (int i = 0; i < 70; ++i) ASSERT_OK(db_->Put({}, "half", value));
@@ -130,7 +216,7 @@ TEST_F(LiveFilesTest, NeitherTheCurrentNorThePreparedLogChanges) {
   ASSERT_OK(db_->Put({.disable_wal = true}, "unlogged", ""));
   ASSERT_OK(follower->CatchUp());
   const NamedFiles list = List();
-  ASSERT_EQ(list.logs.size(), 2u);
+  ASSERT_EQ(list.logs.size(), 1u);
   const auto before = Read(list.logs);
   const uint64_t sequence = db_->LatestSequence();
   ASSERT_OK(db_->Put({.sync = true}, "after", ""));
@@ -138,7 +224,7 @@ TEST_F(LiveFilesTest, NeitherTheCurrentNorThePreparedLogChanges) {
   EXPECT_TRUE(Read(list.logs) == before);
   ExpectInCopy(list, "half");
 
-  // All readers of the logs get past the one that stays empty.
+  // All readers of the logs follow the switch.
   ExpectInCopy(List(), "after");
   ASSERT_OK(follower->CatchUp());
   EXPECT_OK(follower->Get("after"));
@@ -170,20 +256,20 @@ TEST_F(LiveFilesTest, TheManifestRollsOnlyAfterTheHold) {
   EXPECT_NE(List().manifest, list.manifest);
 }
 
-TEST_F(LiveFilesTest, ListsCostNoLogWithoutAWriteDuringTheHold) {
+TEST_F(LiveFilesTest, ListsCostNoSyncWithoutAWriteInBetween) {
   const NamedFiles first = List();
   files_->ResetCounters();
   for (int i = 0; i < 10; ++i) {
     EXPECT_EQ(ListLogs(), first.logs);
-    bindings::ReleaseFiles(*db_, /*ends_all=*/true);
-    ASSERT_OK(db_->Put({}, "key", ""));
-    ASSERT_TRUE(bindings::HoldFiles(*db_));
     EXPECT_EQ(List().manifest_bytes, first.manifest_bytes);
   }
   EXPECT_EQ(files_->count(FileOp::kSync), 0u);
+  // The list has paid for the next WAL, so the write does not.
+  ASSERT_OK(db_->Put({}, "key", ""));
+  EXPECT_EQ(files_->count(FileOp::kSync), 0u);
 }
 
-TEST_F(LiveFilesTest, FrozenLogsDoNotPileUp) {
+TEST_F(LiveFilesTest, ListedLogsDoNotPileUp) {
   for (int i = 0; i < 150; ++i) {
     ASSERT_LE(List().logs.size(), 65u);
     ASSERT_OK(db_->Put({}, std::to_string(i), ""));
@@ -200,8 +286,7 @@ TEST_F(LiveFilesTest, ListsInTheErrorStateAndWhenReadOnly) {
   ASSERT_FALSE(db_->Put({.sync = true}, "failed", "").ok());
   ExpectInCopy(List(), "before", ListLogs());
   const auto reader = *DB::OpenReadOnly(OptionsOn(memory_), "/db");
-  ExpectInCopy(*bindings::NamedFilesOf(*reader), "before",
-               bindings::NamedLogsOf(*reader)->logs);
+  ExpectInCopy(*bindings::NamedFilesOf(*reader), "before");
 }
 
 }  // namespace

@@ -188,13 +188,15 @@ TEST(ReusedLog, HeldLogsMayBeCopiedLaterThanTheManifest) {
   }
 }
 
-TEST(ReusedLog, AHoldBetweenFlushesCostsNoSync) {
+TEST(ReusedLog, AHoldBetweenFlushesCostsNoNewLog) {
   const World w;
   w.FlushUnlogged("a");
   ASSERT_OK(w.db->Put(kUnlogged, "b", ""));
   w.TakeSyncs();
   ASSERT_TRUE(bindings::HoldFiles(*w.db));
   bindings::ReleaseFiles(*w.db, /*ends_all=*/false);
+  // An edit that says that the log is empty, one that ends this, and its proof.
+  EXPECT_EQ(w.TakeSyncs(), 3u);
   w.FlushUnlogged("c");
   EXPECT_EQ(w.TakeSyncs(), 4u);
 }

@@ -97,7 +97,7 @@ Fields DescribeFiles(rocksdb_t* database, bool flushes) {
 // kept.
 Fields DescribeLogs(rocksdb_t* database) {
   const bindings::NamedFiles named =
-      c::Check(bindings::NamedLogsOf(*database->db));
+      c::Check(bindings::NamedFilesOf(*database->db));
   FileSystem& files = *database->files;
   Fields fields;
   for (const auto& name : c::Check(files.ListDirectory(database->path))) {
