@@ -35,6 +35,8 @@ struct Flags {
   std::string memtablerep = "tree";
   std::optional<uint64_t> cache_size;
   uint64_t max_background_jobs = 2;
+  std::optional<uint64_t> max_background_flushes;
+  std::optional<uint64_t> max_background_compactions;
   uint64_t subcompactions = 1;
   uint64_t block_size = 4096;
   std::optional<uint64_t> bloom_bits;  // 0: no filter.
@@ -51,12 +53,17 @@ struct Flags {
   uint64_t level0_stop_writes_trigger = 36;
   uint64_t soft_pending_compaction_bytes_limit = uint64_t{64} << 30;
   uint64_t hard_pending_compaction_bytes_limit = uint64_t{256} << 30;
+  bool disable_auto_compactions = false;
   uint64_t max_total_wal_size = 0;
+  uint64_t wal_bytes_per_sync = 0;
+  std::string wal_dir;
+  std::string merge_operator;  // Empty: the stored one, or else "max".
   uint64_t num_column_families = 1;
   std::optional<uint64_t> open_files;
   uint64_t rate_limiter_bytes_per_sec = 0;  // 0: no limit.
   bool enable_blob_files = false;
   uint64_t min_blob_size = 0;
+  std::string blob_compression_type;  // Empty: that of the tables.
   bool map_wal = Options().map_wal;
   bool use_direct_io_for_flush_and_compaction = false;
   bool mmap_read = Options().map_tables;
@@ -71,6 +78,9 @@ struct Flags {
   uint64_t report_interval_seconds = 0;
   std::string report_file = "";  // "report.csv", if there is a report.
   std::string output_format = "text";
+
+  // One sentence for each flag that does not do what it does in db_bench.
+  std::vector<std::string> notes;
 
   static constexpr uint64_t kUsualLevel = 32767;  // db_bench's "the default".
 

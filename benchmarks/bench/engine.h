@@ -81,7 +81,8 @@ class Session {
                                    std::string_view /*end*/) {
     return absl::UnimplementedError("the engine has no range deletes");
   }
-  // Keeps the larger of the value and the operand, without reading the value.
+  // Merges the operand into the value, without reading the value. Unless the
+  // engine has another merge operator, the larger of the two is kept.
   // kUnimplemented: there is no such merge here.
   virtual absl::Status Merge(std::string_view /*key*/,
                              std::string_view /*operand*/) {
@@ -152,6 +153,10 @@ class Engine {
     return absl::UnimplementedError("jobs are not counted on this engine");
   }
   virtual absl::Status CompactAll() = 0;
+  // Compacts the tables of level 0, and waits until that is done.
+  virtual absl::Status CompactLevel0() {
+    return absl::UnimplementedError("the engine cannot compact only level 0");
+  }
   // "stats" and "levelstats", in the engine's own words; others without the
   // prefix that the engine gives them. kInvalidArgument: there is none.
   virtual absl::StatusOr<std::string> Property(std::string_view name) = 0;

@@ -6,8 +6,10 @@
 #include <set>
 #include <system_error>
 
+#include "absl/strings/charconv.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "util/status_macros.h"
@@ -19,6 +21,14 @@ namespace {
 template <typename... Parts>
 absl::Status Wrong(const Parts&... parts) {
   return absl::InvalidArgumentError(absl::StrCat(parts...));
+}
+
+absl::Status Unexpected(std::string_view argument) {
+  return Wrong("unexpected argument '", ToAbsl(argument), "'");
+}
+
+void AddOnce(const std::string& line, std::vector<std::string>& lines) {
+  if (std::ranges::find(lines, line) == lines.end()) lines.push_back(line);
 }
 
 std::optional<bool> SwitchOf(std::string_view text) {
@@ -76,7 +86,8 @@ struct Setter {
   absl::Status operator()(double* to) const {
     double number = 0;
     const char* const end = text.data() + text.size();
-    const auto parsed = std::from_chars(text.data(), end, number);
+    // Before version 20, libc++ has no std::from_chars for double.
+    const auto parsed = absl::from_chars(text.data(), end, number);
     if (text.empty() || parsed.ec != std::errc() || parsed.ptr != end ||
         !std::isfinite(number)) {
       return Wrong("not a number");
@@ -96,16 +107,18 @@ struct Setter {
   }
   absl::Status operator()(std::string* to) const {
     if (flag.least > 0 && text.empty()) return Wrong("must not be empty");
-    if (!flag.choices.empty()) {
-      const std::vector<std::string> choices =
-          absl::StrSplit(ToAbsl(flag.choices), '|');
-      if (std::find(choices.begin(), choices.end(), text) == choices.end()) {
-        return Wrong("not one of ",
-                     absl::StrReplaceAll(ToAbsl(flag.choices), {{"|", ", "}}));
-      }
+    if (flag.choices.empty()) {
+      *to = text;
+      return absl::OkStatus();
     }
-    *to = text;
-    return absl::OkStatus();
+    for (const absl::string_view choice :
+         absl::StrSplit(ToAbsl(flag.choices), '|')) {
+      if (!absl::EqualsIgnoreCase(choice, ToAbsl(text))) continue;
+      *to = std::string(choice);
+      return absl::OkStatus();
+    }
+    return Wrong("not one of ",
+                 absl::StrReplaceAll(ToAbsl(flag.choices), {{"|", ", "}}));
   }
 };
 
@@ -136,19 +149,28 @@ class Pass {
     // What --undefok names counts wherever it stands.
     for (dry_ = true, at_ = 0; at_ < arguments_.size(); ++at_) {
       ParseOne(arguments_[at_]).IgnoreError();  // Reported in the second pass.
+      const std::vector<std::string> names =
+          absl::StrSplit(undefok_, ',', absl::SkipEmpty());
+      passed_over_.insert(names.begin(), names.end());
     }
-    const std::vector<std::string> names =
-        absl::StrSplit(undefok_, ',', absl::SkipEmpty());
-    passed_over_.insert(names.begin(), names.end());
+    notes_.clear();
+    std::vector<std::string> mistakes;
     for (dry_ = false, at_ = 0; at_ < arguments_.size(); ++at_) {
       if (arguments_[at_] == "--") break;
-      LISSOM_RETURN_IF_ERROR(ParseOne(arguments_[at_]));
+      absl::Status status = ParseOne(arguments_[at_]);
+      if (absl::IsCancelled(status)) return status;
+      if (!status.ok()) AddOnce(std::string(status.message()), mistakes);
     }
     if (at_ + 1 < arguments_.size()) {
-      return Wrong("unexpected argument '", ToAbsl(arguments_[at_ + 1]), "'");
+      mistakes.emplace_back(Unexpected(arguments_[at_ + 1]).message());
     }
-    return absl::OkStatus();
+    if (mistakes.empty()) return absl::OkStatus();
+    if (mistakes.size() == 1) return Wrong(mistakes.front());
+    return Wrong(mistakes.size(), " arguments are rejected:\n  ",
+                 absl::StrJoin(mistakes, "\n  "));
   }
+
+  const std::vector<std::string>& notes() const { return notes_; }
 
  private:
   struct Given {
@@ -158,7 +180,7 @@ class Pass {
 
   absl::Status ParseOne(std::string_view argument) {
     if (!argument.starts_with('-') || argument.size() < 2) {
-      return Wrong("unexpected argument '", ToAbsl(argument), "'");
+      return Unexpected(argument);
     }
     Given given{.name = argument.substr(argument.starts_with("--") ? 2 : 1),
                 .value = {}};
@@ -215,20 +237,11 @@ class Pass {
     // --noNAME may be another program's switch NAME, turned off.
     const std::string_view off_name =
         given.name.starts_with("no") ? given.name.substr(2) : "";
-    for (const std::string_view name : {given.name, off_name}) {
-      if (passed_over_.contains(std::string(name))) return absl::OkStatus();
-    }
     for (const FixedFlag& fixed : table_.fixed) {
-      const bool off = fixed.name == off_name;
-      if (fixed.name != given.name && !off) continue;
-      if (fixed.value == FixedFlag::kAnyValue ||
-          Plain(off ? "false" : value) == Plain(fixed.value)) {
-        return absl::OkStatus();
-      }
-      return Wrong("--", ToAbsl(fixed.name), " can only be ",
-                   ToAbsl(fixed.value), ": ", ToAbsl(fixed.reason),
-                   Excuse(fixed.name));
+      if (fixed.name == given.name) return CheckFixed(fixed, value);
+      if (fixed.name == off_name) return CheckFixed(fixed, "false");
     }
+    if (PassOver(given.name) || PassOver(off_name)) return absl::OkStatus();
     for (const std::string_view name : {given.name, off_name}) {
       if (!HasWord(table_.foreign, name)) continue;
       return Wrong("--", ToAbsl(name), " is ", ToAbsl(table_.foreign_program),
@@ -236,6 +249,29 @@ class Pass {
     }
     return Wrong("unknown flag --", Escape(given.name), "; ",
                  ToAbsl(table_.program), " --help lists the flags");
+  }
+
+  absl::Status CheckFixed(const FixedFlag& fixed, std::string_view value) {
+    if (Plain(value) == Plain(fixed.value)) return absl::OkStatus();
+    if (fixed.tolerated == FixedFlag::kAnyValue ||
+        HasWord(fixed.tolerated, value)) {
+      AddOnce(absl::StrCat("--", ToAbsl(fixed.name), "=", Escape(value),
+                           " has no effect: ", ToAbsl(fixed.reason)),
+              notes_);
+      return absl::OkStatus();
+    }
+    if (PassOver(fixed.name)) return absl::OkStatus();
+    return Wrong("--", ToAbsl(fixed.name), " can only be ", ToAbsl(fixed.value),
+                 ": ", ToAbsl(fixed.reason), Excuse(fixed.name));
+  }
+
+  // Returns whether --undefok names this flag, and adds a note if it does.
+  bool PassOver(std::string_view name) {
+    if (!passed_over_.contains(std::string(name))) return false;
+    AddOnce(absl::StrCat("--", Escape(name),
+                         " is ignored because --undefok names it"),
+            notes_);
+    return true;
   }
 
   static std::string Excuse(std::string_view name) {
@@ -247,14 +283,19 @@ class Pass {
   std::string undefok_;
   Flag undefok_flag_;
   std::set<std::string> passed_over_;
+  std::vector<std::string> notes_;
   bool dry_ = false;
   size_t at_ = 0;
 };
 
 }  // namespace
 
-absl::Status FlagTable::Parse(int argc, const char* const* argv) const {
-  return Pass(*this, argc, argv).Go();
+absl::Status FlagTable::Parse(int argc, const char* const* argv,
+                              std::vector<std::string>* notes) const {
+  Pass pass(*this, argc, argv);
+  LISSOM_RETURN_IF_ERROR(pass.Go());
+  if (notes != nullptr) *notes = pass.notes();
+  return absl::OkStatus();
 }
 
 std::string ValueText(const Flag& flag) {

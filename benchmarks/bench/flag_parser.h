@@ -40,14 +40,16 @@ struct Flag {
   std::optional<uint64_t> minus_one = {};  // The number that -1 stands for.
 };
 
-// A flag that is known but changes nothing. It can only have the value that
-// describes what the program does anyway.
+// A flag that is known but changes nothing. `value` describes what the program
+// does anyway, and is accepted silently. The values in `tolerated` are accepted
+// with a note, and all others are rejected.
 struct FixedFlag {
   static constexpr std::string_view kAnyValue = "*";
 
   std::string_view name;
-  std::string_view value;  // A number, a text, "true", "false" or kAnyValue.
+  std::string_view value;  // A number, a text, "true" or "false".
   std::string_view reason;
+  std::string_view tolerated = {};  // Values with spaces between, or kAnyValue.
 };
 
 struct FlagTable {
@@ -58,11 +60,14 @@ struct FlagTable {
   std::string_view foreign = {};
   std::string_view foreign_program = {};
 
-  // Sets what is named, later ones over earlier ones; --undefok=a,b has the
-  // unknown flags a and b passed over, and --noa and --nob.
-  // kInvalidArgument: what is wrong, as "--num=x: not a whole number".
-  // kCancelled: --help; the text of it.
-  absl::Status Parse(int argc, const char* const* argv) const;
+  // Sets the flags that are named; a later value replaces an earlier one.
+  // --undefok=a,b ignores the unknown flags a and b, and also --noa and --nob.
+  // For each flag that was accepted but has no effect, `notes` gets a sentence.
+  // kInvalidArgument: the message names every mistake, such as "--num=x: not a
+  // whole number".
+  // kCancelled: --help was given; the message is the help text.
+  absl::Status Parse(int argc, const char* const* argv,
+                     std::vector<std::string>* notes = nullptr) const;
 
   // Every flag with its help and, as it is now, its value.
   std::string Help() const;

@@ -54,6 +54,7 @@ class JsonReport final : public Report {
                  {"checks", false},
 #endif
                  {"flags", std::move(given)},
+                 {"notes", flags.notes},
                  {"runs", Json::array()},
                  {"repeats", Json::array()},
                  {"skipped", Json::array()}};

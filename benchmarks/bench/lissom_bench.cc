@@ -25,6 +25,7 @@
 #include "benchmarks/bench/report.h"
 #include "benchmarks/bench/runner.h"
 #include "lissom/db.h"
+#include "util/error.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -151,7 +152,16 @@ class Bench {
       LISSOM_RETURN_IF_ERROR(DB::Destroy(database_.options, flags_.db));
     }
     if (engine_ != nullptr) return absl::OkStatus();
-    LISSOM_ASSIGN_OR_RETURN(engine_, OpenLissom(database_, flags_.db));
+    absl::StatusOr<std::unique_ptr<Engine>> engine =
+        OpenLissom(database_, flags_.db);
+    // Scripts pass --merge_operator only to the runs that write.
+    if (flags_.merge_operator.empty() &&
+        KindOf(engine.status()) == ErrorKind::kMergeOperator) {
+      LissomSettings with_put = database_;
+      with_put.options.merge_operator = NewPutOperator();
+      engine = OpenLissom(with_put, flags_.db);
+    }
+    LISSOM_ASSIGN_OR_RETURN(engine_, std::move(engine));
     return absl::OkStatus();
   }
 

@@ -323,6 +323,13 @@ class LissomEngine final : public Engine {
     }
     return absl::OkStatus();
   }
+  // lissom has no call for one level, so this lowers the level's trigger.
+  absl::Status CompactLevel0() override {
+    LISSOM_RETURN_IF_ERROR(SetLevel0Trigger(1));
+    LISSOM_RETURN_IF_ERROR(db_->WaitForIdle());
+    return SetLevel0Trigger(
+        settings_.options.level0_file_num_compaction_trigger);
+  }
   absl::StatusOr<std::string> Property(std::string_view name) override {
     return db_->GetProperty(absl::StrCat("lissom.", ToAbsl(name)));
   }
@@ -361,27 +368,63 @@ class LissomEngine final : public Engine {
   absl::Status Close() override { return db_->Close(); }
 
  private:
+  absl::Status SetLevel0Trigger(int tables) {
+    for (const ColumnFamily& family : families_) {
+      LISSOM_RETURN_IF_ERROR(db_->SetOptions(
+          family,
+          {{"level0_file_num_compaction_trigger", absl::StrCat(tables)}}));
+    }
+    return absl::OkStatus();
+  }
+
   const LissomSettings settings_;
   const std::unique_ptr<DB> db_;
   const Families families_;
 };
 
+class PutOperator final : public MergeOperator {
+ public:
+  bool FullMerge(const Input& input, std::string* result) const override {
+    return PartialMerge(input.key, input.operands, result);
+  }
+  bool PartialMerge(std::string_view /*key*/,
+                    std::span<const std::string_view> operands,
+                    std::string* result) const override {
+    *result = operands.back();
+    return true;
+  }
+  std::string_view Name() const override { return "PutOperator"; }
+};
+
 // The names are those of db_bench.
+std::string FamilyName(size_t number) {
+  return absl::StrCat("column_family_name_",
+                      absl::Dec(number, absl::kZeroPad6));
+}
+
 absl::StatusOr<ColumnFamily> FamilyNumber(DB& db, size_t number,
                                           const Options& options) {
   if (number == 0) return db.DefaultColumnFamily();
-  const std::string name =
-      absl::StrCat("column_family_name_", absl::Dec(number, absl::kZeroPad6));
+  const std::string name = FamilyName(number);
   absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
   return family.ok() ? std::move(family) : db.CreateColumnFamily(options, name);
 }
 
 }  // namespace
 
+std::shared_ptr<const MergeOperator> NewPutOperator() {
+  return std::make_shared<PutOperator>();
+}
+
 absl::StatusOr<std::unique_ptr<Engine>> OpenLissom(
     const LissomSettings& settings, const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
-                          DB::Open(settings.options, path));
+  // An existing family that is not listed would keep its saved options.
+  Options options = settings.options;
+  for (size_t i = 1; i < settings.column_families; ++i) {
+    options.column_families[FamilyName(i)] =
+        static_cast<const ColumnFamilyOptions&>(settings.options);
+  }
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db, DB::Open(options, path));
   Families families;
   for (size_t i = 0; i < settings.column_families; ++i) {
     LISSOM_ASSIGN_OR_RETURN(families.emplace_back(),

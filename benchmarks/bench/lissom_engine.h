@@ -21,6 +21,9 @@ struct LissomSettings {
   bool verify_checksums = true;  // Of every read.
 };
 
+// Returns a merge operator that keeps the newest operand, like RocksDB's "put".
+std::shared_ptr<const MergeOperator> NewPutOperator();
+
 // Errors are those of DB::Open.
 absl::StatusOr<std::unique_ptr<Engine>> OpenLissom(
     const LissomSettings& settings, const std::string& path);

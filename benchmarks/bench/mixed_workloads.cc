@@ -4,29 +4,33 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "benchmarks/bench/workload.h"
 #include "util/status_macros.h"
+#include "util/strings.h"
 
 namespace lissom::bench {
 namespace {
-
-absl::Status ReadBesideWriter(Worker& worker) {
-  Budget budget(worker, worker.settings.Reads());
-  while (budget.Next() > 0) {
-    worker.PaceReads(1);
-    LISSOM_RETURN_IF_ERROR(ReadOne(
-        worker, worker.KeyOf(worker.random.Uniform(worker.settings.num))));
-  }
-  SayFound(worker);
-  return absl::OkStatus();
-}
 
 absl::Status WriteUntilStopped(Worker& worker) {
   while (!worker.shared.stop.load(std::memory_order_relaxed)) {
     worker.PaceWrite(worker.settings.key_size + worker.settings.value_size);
     LISSOM_RETURN_IF_ERROR(WriteOne(
         worker, worker.KeyOf(worker.random.Uniform(worker.settings.num))));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MergeUntilStopped(Worker& worker) {
+  const uint64_t bytes = worker.settings.key_size + worker.settings.value_size;
+  while (!worker.shared.stop.load(std::memory_order_relaxed)) {
+    worker.PaceWrite(bytes);
+    LISSOM_RETURN_IF_ERROR(worker.session.Merge(
+        worker.KeyOf(worker.random.Uniform(worker.settings.num)),
+        worker.values.Next()));
+    LISSOM_RETURN_IF_ERROR(worker.session.Commit(worker.settings.sync));
+    worker.Done(Op::kWrite, 1, bytes);
   }
   return absl::OkStatus();
 }
@@ -114,20 +118,71 @@ absl::Status TransactRandom(Worker& worker, Transactions kind) {
   return absl::OkStatus();
 }
 
+// Each transaction adds the same number to one random counter in each of
+// --transaction_sets sets. Keys and counters are decimal text, as in db_bench.
+absl::Status IncrementCounters(Worker& worker) {
+  const Settings& settings = worker.settings;
+  const Transactions kind = settings.optimistic_transaction_db
+                                ? Transactions::kOptimistic
+                                : Transactions::kLocks;
+  std::vector<std::string> keys(settings.transaction_sets);
+  std::string sum;
+  uint64_t aborts = 0;
+  Budget budget(worker, settings.ReadWrites());
+  while (budget.Next() > 0) {
+    for (size_t set = 0; set < keys.size(); ++set) {
+      keys[set] = absl::StrCat(absl::Dec(set + 1, absl::kZeroPad4),
+                               worker.random.Uniform(settings.num));
+    }
+    const uint64_t increment = 1 + worker.random.Uniform(100);
+    uint64_t bytes = 0;
+    const auto add = [&](size_t set, std::string_view old_value) {
+      uint64_t counter = 0;
+      if (!absl::SimpleAtoi(ToAbsl(old_value), &counter)) counter = 0;
+      sum = absl::StrCat(counter + increment);
+      bytes += keys[set].size() + sum.size();
+      return std::string_view(sum);
+    };
+    LISSOM_ASSIGN_OR_RETURN(const bool committed,
+                            worker.session.Update(kind, keys, add));
+    if (!committed) ++aborts;
+    worker.Done(Op::kUpdate, 1, bytes);
+    worker.PaceWrite(bytes);
+  }
+  worker.message = absl::StrCat("( transactions:", worker.done.load(),
+                                " aborts:", aborts, ")");
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::vector<Workload> MixedWorkloads() {
   return {
       {.name = "readwhilewriting",
        .help = "get random keys while one more thread puts random keys",
-       .run = ReadBesideWriter,
+       .run = ReadRandom,
        .beside = WriteUntilStopped},
+      {.name = "readwhilemerging",
+       .help = "get random keys while one more thread merges into random keys",
+       .run = ReadRandom,
+       .beside = MergeUntilStopped},
+      {.name = "seekrandomwhilewriting",
+       .help = "seekrandom while one more thread puts random keys",
+       .run = SeekRandom,
+       .beside = WriteUntilStopped},
+      {.name = "seekrandomwhilemerging",
+       .help = "seekrandom while one more thread merges into random keys",
+       .run = SeekRandom,
+       .beside = MergeUntilStopped},
       {.name = "readrandomwriterandom",
        .help = "get and put random keys, --readwritepercent of them gets",
        .run = ReadRandomWriteRandom},
       {.name = "updaterandom",
        .help = "get a random key, then put it",
        .run = UpdateRandom},
+      {.name = "randomtransaction",
+       .help = "increment --transaction_sets random counters in a transaction",
+       .run = IncrementCounters},
       {.name = "locktransaction",
        .help = "get and put 4 random keys in a transaction with locks",
        .run =

@@ -26,9 +26,6 @@ absl::Status Read(Worker& worker, uint64_t range, std::string_view suffix) {
   return absl::OkStatus();
 }
 
-absl::Status ReadRandom(Worker& worker) {
-  return Read(worker, worker.settings.num, "");
-}
 absl::Status ReadMissing(Worker& worker) {
   return Read(worker, worker.settings.num, "x");
 }
@@ -92,6 +89,12 @@ absl::Status ReadReverse(Worker& worker) {
   return Scan(worker, Direction::kBackward);
 }
 
+}  // namespace
+
+absl::Status ReadRandom(Worker& worker) {
+  return Read(worker, worker.settings.num, "");
+}
+
 absl::Status SeekRandom(Worker& worker) {
   const Direction direction = worker.settings.reverse_iterator
                                   ? Direction::kBackward
@@ -115,8 +118,6 @@ absl::Status SeekRandom(Worker& worker) {
   SayFound(worker);
   return absl::OkStatus();
 }
-
-}  // namespace
 
 std::vector<Workload> ReadWorkloads() {
   std::vector<Workload> workloads = {

@@ -42,6 +42,9 @@ std::string Header(const Flags& flags) {
   absl::StrAppendFormat(&text, "Compression: %s\n", flags.compression_type);
   absl::StrAppendFormat(&text, "Threads:    %u, seed: %u\n", flags.threads,
                         flags.seed);
+  for (const std::string& note : flags.notes) {
+    absl::StrAppend(&text, "Note:       ", note, "\n");
+  }
 #ifdef LISSOM_CHECKS
   text += "WARNING: Checks are enabled; benchmarks unnecessarily slow\n";
 #endif

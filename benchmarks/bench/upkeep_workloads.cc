@@ -2,6 +2,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "benchmarks/bench/workload.h"
 #include "util/status_macros.h"
 
@@ -20,6 +21,12 @@ absl::Status Compact(Worker& worker) {
   return absl::OkStatus();
 }
 
+absl::Status CompactLevel0(Worker& worker) {
+  LISSOM_RETURN_IF_ERROR(worker.engine.CompactLevel0());
+  worker.Done(Op::kOther, 1, 0);
+  return absl::OkStatus();
+}
+
 absl::Status FlushMemtables(Worker& worker) {
   LISSOM_RETURN_IF_ERROR(worker.engine.Flush());
   worker.Done(Op::kOther, 1, 0);
@@ -33,6 +40,18 @@ absl::Status Stats(Worker& worker) {
 
 absl::Status LevelStats(Worker& worker) {
   LISSOM_ASSIGN_OR_RETURN(worker.message, worker.engine.Property("levelstats"));
+  return absl::OkStatus();
+}
+
+absl::Status MemtableStats(Worker& worker) {
+  for (const char* name :
+       {"num-immutable-mem-table", "cur-size-active-mem-table",
+        "cur-size-all-mem-tables", "num-entries-active-mem-table",
+        "num-entries-imm-mem-tables"}) {
+    LISSOM_ASSIGN_OR_RETURN(const std::string value,
+                            worker.engine.Property(name));
+    absl::StrAppend(&worker.message, name, ": ", value, "\n");
+  }
   return absl::OkStatus();
 }
 
@@ -56,6 +75,20 @@ std::vector<Workload> UpkeepWorkloads() {
        .help = "compact all keys into the last level",
        .one_thread = true,
        .run = Compact},
+      {.name = "compactall",
+       .help = "another name for compact",
+       .one_thread = true,
+       .run = Compact},
+      {.name = "compact0",
+       .help =
+           "compact the tables of level 0, and wait until the database is idle",
+       .one_thread = true,
+       .run = CompactLevel0},
+      {.name = "memstats",
+       .help = "print the sizes of the memtables",
+       .one_thread = true,
+       .prints = true,
+       .run = MemtableStats},
       {.name = "stats",
        .help = "print the database's statistics",
        .one_thread = true,

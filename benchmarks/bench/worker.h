@@ -39,6 +39,9 @@ struct Settings {
   uint64_t readwritepercent = 90;  // Reads in a hundred.
   uint64_t write_rate_limit = 0;   // Bytes a second of all threads; 0: none.
   uint64_t read_rate_limit = 0;    // Operations a second of all; 0: none.
+  uint64_t transaction_sets = 2;   // Keys of each randomtransaction.
+  bool transaction_db = false;
+  bool optimistic_transaction_db = false;
   bool reverse_iterator = false;
   bool sync = false;
   bool histogram = false;

@@ -46,6 +46,9 @@ std::vector<Workload> UpkeepWorkloads();
 
 absl::Status ReadOne(Worker& worker, std::string_view key);
 absl::Status WriteOne(Worker& worker, std::string_view key);
+// The workloads readrandom and seekrandom, which others run beside a writer.
+absl::Status ReadRandom(Worker& worker);
+absl::Status SeekRandom(Worker& worker);
 // "(8 of 10 found)" of all that the worker has done.
 void SayFound(Worker& worker);
 

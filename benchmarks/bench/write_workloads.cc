@@ -1,5 +1,7 @@
 // Workloads that fill, overwrite and delete.
 #include <algorithm>
+#include <array>
+#include <bit>
 #include <string>
 #include <vector>
 
@@ -10,7 +12,7 @@
 namespace lissom::bench {
 namespace {
 
-enum class Order { kSequential, kRandom };
+enum class Order { kSequential, kRandom, kShuffled };
 
 struct FillPlan {
   Order order = Order::kSequential;
@@ -21,20 +23,44 @@ struct FillPlan {
   bool merge = false;  // Instead of puts.
 };
 
+// Returns the element at `position` of a random order of the numbers below
+// `count`, without storing that order. Each round is a bijection on the numbers
+// that have as many bits as `count`, and a result that is too large is mixed
+// again. Requires: position < count.
+uint64_t Shuffled(uint64_t position, uint64_t count,
+                  const std::array<uint64_t, 3>& rounds) {
+  const uint64_t mask = std::bit_ceil(count) - 1;
+  const int shift = std::popcount(mask) / 2 + 1;
+  do {
+    for (const uint64_t round : rounds) {
+      position = ((position + round) * 0x9e3779b97f4a7c15U) & mask;
+      position ^= position >> shift;
+    }
+  } while (position >= count);
+  return position;
+}
+
 absl::Status Fill(Worker& worker, const FillPlan& plan) {
   const uint64_t entry_bytes =
       worker.settings.key_size + worker.settings.value_size;
-  // In order, the keys are the measure, not the time.
-  Budget budget = plan.order == Order::kSequential
-                      ? Budget::Count(worker, plan.puts)
-                      : Budget(worker, plan.puts);
+  // A fill that puts each key once ignores --duration.
+  Budget budget = plan.order == Order::kRandom
+                      ? Budget(worker, plan.puts)
+                      : Budget::Count(worker, plan.puts);
+  std::array<uint64_t, 3> rounds = {};
+  if (plan.order == Order::kShuffled) {
+    for (uint64_t& round : rounds) round = worker.random.Next();
+  }
   uint64_t next = 0;
   while (const uint64_t count = budget.Next(plan.batch_size)) {
     worker.PaceWrite(count * entry_bytes);
     for (uint64_t i = 0; i < count; ++i) {
-      const uint64_t index = plan.order == Order::kSequential
-                                 ? next++
-                                 : worker.random.Uniform(plan.keys);
+      uint64_t index = plan.order == Order::kRandom
+                           ? worker.random.Uniform(plan.keys)
+                           : next++;
+      if (plan.order == Order::kShuffled) {
+        index = Shuffled(index, plan.keys, rounds);
+      }
       const std::string_view key = worker.KeyOf(index);
       if (plan.merge) {
         LISSOM_RETURN_IF_ERROR(worker.session.Merge(key, worker.values.Next()));
@@ -62,6 +88,12 @@ absl::Status FillSeq(Worker& worker) {
 
 absl::Status FillRandom(Worker& worker) {
   return Fill(worker, PlanOf(worker, Order::kRandom));
+}
+
+absl::Status FillUniqueRandom(Worker& worker) {
+  FillPlan plan = PlanOf(worker, Order::kShuffled);
+  plan.keys = std::max(plan.keys, plan.puts);
+  return Fill(worker, plan);
 }
 
 absl::Status MergeRandom(Worker& worker) {
@@ -141,6 +173,12 @@ std::vector<Workload> WriteWorkloads() {
        .help = "put random keys into an empty database",
        .fresh_db = true,
        .run = FillRandom},
+      {.name = "filluniquerandom",
+       .help = "put all keys in random order into an empty database, with one "
+               "thread",
+       .fresh_db = true,
+       .one_thread = true,
+       .run = FillUniqueRandom},
       {.name = "fillsync",
        .help = "num / 1000 puts with sync into an empty database",
        .fresh_db = true,

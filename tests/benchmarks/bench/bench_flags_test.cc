@@ -14,6 +14,7 @@
 namespace lissom::bench::bench_flags_test {
 namespace {
 
+using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::StartsWith;
 
@@ -78,8 +79,11 @@ std::vector<Mistake> Mistakes() {
       {{"--sync="}, "--sync=: neither true nor false"},
       {{"--nosync=1"}, "--nosync takes no value"},
       {{"--db="}, "--db=: must not be empty"},
-      {{"--compression_type=snappy"},
-       "--compression_type=snappy: not one of none, zstd, default, frames"},
+      {{"--compression_type=brotli"},
+       "--compression_type=brotli: not one of none, zstd, default, frames, "
+       "snappy, lz4, lz4hc, zlib, bzip2, xpress"},
+      {{"--merge_operator=bytesxor"},
+       "--merge_operator=bytesxor: not one of put, max"},
       {{"--output_format=xml"}, "--output_format=xml: not one of text, json"},
       // Of db_bench, and not ours.
       {{"--cache_type=lru_cache"},
@@ -91,23 +95,30 @@ std::vector<Mistake> Mistakes() {
       {{"--compaction_style=1"},
        "--compaction_style can only be 0: compactions are leveled; "
        "--undefok=compaction_style ignores it"},
-      {{"--disable_auto_compactions"},
-       "--disable_auto_compactions can only be false: there is no database "
-       "without compactions; --undefok=disable_auto_compactions ignores it"},
-      {{"--nocache_index_and_filter_blocks"},
-       "--cache_index_and_filter_blocks can only be true: indexes and filters "
-       "are charged to the cache; --undefok=cache_index_and_filter_blocks "
-       "ignores it"},
+      {{"--num_levels=2"},
+       "--num_levels can only be 7: there are seven levels; "
+       "--undefok=num_levels ignores it"},
+      {{"--use_direct_reads"},
+       "--use_direct_reads can only be false: files are read through the "
+       "kernel's cache; --undefok=use_direct_reads ignores it"},
       {{"--multiread_batched=false"},
        "--multiread_batched can only be true: multireadrandom reads each batch "
        "with one call; --undefok=multiread_batched ignores it"},
       {{"--enable_pipelined_write=true"},
        "--enable_pipelined_write can only be false: a group is inserted before "
        "the next one is logged; --undefok=enable_pipelined_write ignores it"},
-      {{"--bytes_per_sync=8388608"},
-       "--bytes_per_sync can only be 0: tables are written back every 1 MiB "
-       "while they are made, then synced as a whole; --undefok=bytes_per_sync "
-       "ignores it"},
+      {{"--wal_dir=/dev/missing/wal"},
+       "--wal_dir must be on the same file system as --db, because lissom "
+       "stores its WAL files in the database directory"},
+      // Several mistakes are reported together, each of them once.
+      {{"--foo=1", "--num=x", "--bar", "--foo=2", "--use_blob_db", "--", "z"},
+       "5 arguments are rejected:\n"
+       "  unknown flag --foo; lissom_bench --help lists the flags\n"
+       "  --num=x: not a whole number\n"
+       "  unknown flag --bar; lissom_bench --help lists the flags\n"
+       "  --use_blob_db is db_bench's and has no meaning here; "
+       "--undefok=use_blob_db ignores it\n"
+       "  unexpected argument 'z'"},
       // What the options say.
       {{"--write_buffer_size=1"},
        "options: write_buffer_size must be 64 KiB to 4 GiB"},
@@ -117,19 +128,32 @@ std::vector<Mistake> Mistakes() {
       {{"--sync", "--disable_wal"},
        "--sync and --disable_wal contradict each other"},
       {{"--min_level_to_compress=2"},
-       "--min_level_to_compress needs --compression_type=zstd"},
+       "--min_level_to_compress needs --compression_type"},
       {{"--min_blob_size=100"}, "--min_blob_size needs --enable_blob_files"},
       {{"--compression_level=3"},
        "--compression_level needs --compression_type=zstd or default"},
       {{"--compression_max_dict_bytes=4096"},
        "--compression_max_dict_bytes needs --compression_type=zstd or "
        "default"},
+      {{"--blob_compression_type=lz4"},
+       "--blob_compression_type must equal --compression_type, because lissom "
+       "has one setting for both"},
       {{"--stats_per_interval=1"},
        "--stats_per_interval needs --stats_interval_seconds"},
       {{"--report_file=r.csv"},
        "--report_file needs --report_interval_seconds: without it nothing is "
        "reported"},
+      {{"--transaction_db", "--optimistic_transaction_db"},
+       "--transaction_db and --optimistic_transaction_db contradict each "
+       "other"},
       // Workloads.
+      {{"--benchmarks=randomtransaction"},
+       "randomtransaction needs --transaction_db or "
+       "--optimistic_transaction_db"},
+      {{"--benchmarks=randomtransaction", "--transaction_db", "--sync"},
+       "randomtransaction does not work with --sync"},
+      {{"--benchmarks=compact0", "--disable_auto_compactions"},
+       "compact0 does not work with --disable_auto_compactions"},
       {{"--benchmarks="}, "--benchmarks=: must not be empty"},
       {{"--benchmarks=,,"}, "--benchmarks names no workload"},
       {{"--benchmarks=readseq[X5"},
@@ -263,13 +287,120 @@ TEST(BenchFlags, TheDefaultCompressionIsAutoUnlessZstdIsTuned) {
     return DatabaseOf(Parsed({"--compression_type=default", flag}))
         ->options.compression;
   };
-  const auto all_levels = [](Compression each) {
-    return std::vector{each, each, each};
-  };
+  const auto all_levels = [](Compression each) { return std::vector{each}; };
   EXPECT_EQ(with("--num=1"), all_levels(Compression::Auto()));
   EXPECT_EQ(with("--compression_level=3"), all_levels(Compression::Zstd(3)));
   EXPECT_EQ(with("--compression_max_dict_bytes=4096"),
             all_levels(Compression::Zstd(-1, 4096)));
+}
+
+TEST(BenchFlags, RocksDbsCodecsAreReplacedWithANote) {
+  const auto expect = [](const std::string& codec, const char* flag,
+                         Compression expected, const std::string& replacement) {
+    const std::string type = "--compression_type=" + codec;
+    const Flags flags = Parsed({type.c_str(), flag});
+    EXPECT_THAT(DatabaseOf(flags)->options.compression, ElementsAre(expected))
+        << codec;
+    EXPECT_THAT(flags.notes,
+                ElementsAre(type + " is replaced by " + replacement));
+  };
+  for (const char* fast : {"snappy", "lz4", "lz4hc"}) {
+    expect(fast, "--min_level_to_compress=0", Compression::Auto(),
+           "lissom's default compression");
+    expect(fast, "--compression_max_dict_bytes=4096",
+           Compression::Zstd(-1, 4096), "zstd at level -1");
+  }
+  for (const char* slow : {"zlib", "bzip2", "xpress"}) {
+    expect(slow, "--num=1", Compression::Zstd(3), "zstd at level 3");
+    expect(slow, "--compression_level=6", Compression::Zstd(6),
+           "zstd at level 6");
+  }
+  EXPECT_THAT(DatabaseOf(Parsed({"--compression_type=LZ4",
+                                 "--min_level_to_compress=1"}))
+                  ->options.compression,
+              ElementsAre(Compression::None(), Compression::Auto()));
+  EXPECT_THAT(Parsed({"--compression_type=zstd"}).notes,
+              ElementsAre(HasSubstr("uses level -1")));
+  EXPECT_THAT(
+      Parsed({"--compression_type=zstd", "--compression_level=3"}).notes,
+      ElementsAre());
+}
+
+TEST(BenchFlags, WhatLissomLacksIsReplacedWithANote) {
+  const Flags flags = Parsed(
+      {"--memtablerep=vector", "--level0_file_num_compaction_trigger=5000000",
+       "--level0_slowdown_writes_trigger=5000000",
+       "--level0_stop_writes_trigger=5000000", "--max_background_flushes=3",
+       "--max_background_compactions=9"});
+  const auto database = DatabaseOf(flags);
+  ASSERT_OK(database);
+  const Options& options = database->options;
+  EXPECT_EQ(options.memtable_rep, MemtableRep::kTree);
+  EXPECT_EQ(options.level0_file_num_compaction_trigger, 1000);
+  EXPECT_EQ(options.level0_slowdown_writes_trigger, 10000);
+  EXPECT_EQ(options.level0_stop_writes_trigger, 10000);
+  EXPECT_EQ(options.max_background_jobs, 12);
+  EXPECT_THAT(
+      flags.notes,
+      ElementsAre(
+          "--memtablerep=vector is replaced by tree",
+          "--level0_file_num_compaction_trigger=5000000 is replaced by the "
+          "maximum, 1000",
+          StartsWith("--level0_slowdown_writes_trigger=5000000 is replaced"),
+          StartsWith("--level0_stop_writes_trigger=5000000 is replaced"),
+          HasSubstr("replaced by --max_background_jobs=12")));
+}
+
+TEST(BenchFlags, EachFlagWithoutAnEffectGetsANote) {
+  for (const std::string flag :
+       {"--allow_concurrent_memtable_write=false",
+        "--blob_cache_numshardbits=4", "--blob_cache_size=1000",
+        "--blob_file_size=1000", "--blob_garbage_collection_age_cutoff=0.5",
+        "--blob_garbage_collection_force_threshold=1",
+        "--bytes_per_sync=8388608", "--cache_high_pri_pool_ratio=0.5",
+        "--cache_index_and_filter_blocks=0", "--cache_low_pri_pool_ratio=0",
+        "--cache_numshardbits=4", "--delete_obsolete_files_period_micros=1000",
+        "--num_levels=6", "--num_levels=8",
+        "--pin_l0_filter_and_index_blocks_in_cache=1", "--stats_interval=1000",
+        "--table_cache_numshardbits=4"}) {
+    EXPECT_THAT(Parsed({flag.c_str(), flag.c_str()}).notes,
+                ElementsAre(StartsWith(flag + " has no effect: ")));
+  }
+  EXPECT_THAT(Parsed({"--db=missing/db", "--wal_dir=missing/wal"}).notes,
+              ElementsAre(StartsWith("--wal_dir has no effect: ")));
+  EXPECT_THAT(Parsed({"--transaction_db"}).notes,
+              ElementsAre(HasSubstr("in one step")));
+  // A second --undefok adds to the first.
+  EXPECT_THAT(
+      Parsed({"--undefok=foo", "--undefok=use_blob_cache", "--foo",
+              "--use_blob_cache=0"})
+          .notes,
+      ElementsAre("--foo is ignored because --undefok names it",
+                  "--use_blob_cache is ignored because --undefok names it"));
+}
+
+TEST(BenchFlags, APendingCompactionLimitOfZeroIsNoLimit) {
+  const auto database =
+      DatabaseOf(Parsed({"--soft_pending_compaction_bytes_limit=0",
+                         "--hard_pending_compaction_bytes_limit=0"}));
+  ASSERT_OK(database);
+  EXPECT_EQ(database->options.soft_pending_compaction_bytes_limit, UINT64_MAX);
+  EXPECT_EQ(database->options.hard_pending_compaction_bytes_limit, UINT64_MAX);
+}
+
+TEST(BenchFlags, TheMergeOperatorCanBeChosen) {
+  const auto merged = [](const char* flag) {
+    const std::vector<std::string_view> operands = {"c", "a"};
+    std::string result;
+    EXPECT_TRUE(
+        DatabaseOf(Parsed({flag}))
+            ->options.merge_operator->FullMerge(
+                {.key = "k", .existing = "b", .operands = operands}, &result));
+    return result;
+  };
+  EXPECT_EQ(merged("--merge_operator=put"), "a");
+  EXPECT_EQ(merged("--merge_operator=max"), "c");
+  EXPECT_EQ(merged("--num=1"), "c");
 }
 
 TEST(BenchFlags, FramesCanBeChosen) {
@@ -301,12 +432,17 @@ TEST(BenchFlags, UndefokPassesOverWhatIsNotKnown) {
 }
 
 TEST(BenchFlags, FixedFlagsMayBeGivenAsTheyAre) {
-  Parsed({"--compaction_style=0", "--cache_index_and_filter_blocks",
-          "--use_direct_reads=false", "--nommap_write",
-          "--disable_auto_compactions=0",
-          "--wal_dir=", "--enable_pipelined_write=false", "--multiread_batched",
-          "--noallow_concurrent_memtable_write"});
-  Parsed({"--allow_concurrent_memtable_write=true"});
+  EXPECT_THAT(
+      Parsed({"--compaction_style=0", "--cache_index_and_filter_blocks",
+              "--use_direct_reads=false", "--nommap_write",
+              "--disable_auto_compactions=0",
+              "--wal_dir=", "--enable_pipelined_write=false",
+              "--multiread_batched", "--allow_concurrent_memtable_write=true",
+              "--bytes_per_sync=1048576", "--blob_file_starting_level=0",
+              "--blob_compression_type=none", "--prepopulate_blob_cache=0",
+              "--use_blob_cache=1", "--use_shared_block_and_blob_cache=1"})
+          .notes,
+      ElementsAre());
 }
 
 TEST(BenchFlags, EachOptionReachesTheDatabase) {
@@ -335,6 +471,8 @@ TEST(BenchFlags, EachOptionReachesTheDatabase) {
                          "--num_column_families=15",
                          "--open_files=100",
                          "--rate_limiter_bytes_per_sec=1000000",
+                         "--disable_auto_compactions",
+                         "--wal_bytes_per_sync=65536",
                          "--disable_wal",
                          "--noverify_checksum"}));
   ASSERT_OK(database);
@@ -360,6 +498,8 @@ TEST(BenchFlags, EachOptionReachesTheDatabase) {
   EXPECT_EQ(options.hard_pending_compaction_bytes_limit, 13U);
   EXPECT_EQ(options.max_total_wal_size, 14000000U);
   EXPECT_EQ(options.max_open_files, 100);
+  EXPECT_TRUE(options.disable_auto_compactions);
+  EXPECT_EQ(options.wal_bytes_per_sync, 65536U);
   EXPECT_NE(options.rate_limiter, nullptr);
   EXPECT_EQ(database->column_families, 15U);
   EXPECT_TRUE(database->disable_wal);

@@ -150,6 +150,7 @@ class LissomBench : public testing::Test {
 TEST_F(LissomBench, JsonFollowsItsSchema) {
   const Ended ended = Bench(
       {"--num=1000", "--output_format=json", "--histogram", "--statistics",
+       "--memtablerep=vector",
        "--benchmarks=fillseq,readrandom[X3-W1],ycsbf,compact,levelstats"});
   ASSERT_EQ(ended.code, 0) << ended.err;
   const Json document = Json::parse(ended.out);
@@ -169,6 +170,8 @@ TEST_F(LissomBench, JsonFollowsItsSchema) {
   ASSERT_EQ(document["repeats"].size(), 1U);
   EXPECT_EQ(document["repeats"][0]["runs"], 3);
   EXPECT_EQ(document["flags"]["num"], "1000");
+  EXPECT_EQ(document["notes"],
+            Json::array({"--memtablerep=vector is replaced by tree"}));
   EXPECT_EQ(document["statistics"]["lissom.number.keys.read"], 4000 + 1000);
   EXPECT_EQ(document["error"], nullptr);
 }
@@ -233,6 +236,59 @@ TEST_F(LissomBench, HeaderHasDbBenchsLines) {
   EXPECT_THAT(lines.back(), StartsWith("fillseq      : "));
   EXPECT_THAT(ended.err, StartsWith("lissom:     version 0."));
   EXPECT_THAT(ended.err, HasSubstr("\nDate:       "));
+}
+
+TEST_F(LissomBench, HeaderSaysWhichCompressionIsUsed) {
+  EXPECT_THAT(
+      Bench({"--compression_type=snappy", "--benchmarks=stats"}).out,
+      HasSubstr("\nNote:       --compression_type=snappy is replaced by "
+                "lissom's default compression\n"));
+}
+
+TEST_F(LissomBench, Compact0EmptiesLevel0) {
+  const std::regex level0_has_a_table(R"(\n0 +[1-9])");
+  const Ended before = Bench(
+      {"--num=1000", "--benchmarks=fillrandom,flush,waitforidle,levelstats"});
+  EXPECT_TRUE(std::regex_search(before.out, level0_has_a_table)) << before.out;
+  const Ended after =
+      Bench({"--use_existing_db", "--benchmarks=compact0,levelstats"});
+  ASSERT_EQ(after.code, 0) << after.err;
+  EXPECT_FALSE(std::regex_search(after.out, level0_has_a_table)) << after.out;
+  EXPECT_THAT(ReadWhole(db_ + "/OPTIONS"),
+              HasSubstr("level0_file_num_compaction_trigger = 4\n"));
+}
+
+TEST_F(LissomBench, MemstatsCountsTheMemtablesEntries) {
+  EXPECT_THAT(Bench({"--num=1000", "--benchmarks=fillseq,memstats"}).out,
+              HasSubstr("\nnum-entries-active-mem-table: 1000\n"));
+}
+
+TEST_F(LissomBench, ALaterRunFindsTheMergeOperator) {
+  ASSERT_EQ(Bench({"--num=100", "--merge_operator=put",
+                   "--benchmarks=fillseq,mergerandom"})
+                .code,
+            0);
+  EXPECT_THAT(
+      Bench({"--num=100", "--use_existing_db", "--benchmarks=readrandom"}).out,
+      HasSubstr("(100 of 100 found)"));
+  EXPECT_EQ(
+      Bench({"--use_existing_db", "--merge_operator=max", "--benchmarks=stats"})
+          .code,
+      1);
+}
+
+TEST_F(LissomBench, FlagsReachAllFamiliesOfAnExistingDatabase) {
+  ASSERT_EQ(Bench({"--num=100", "--num_column_families=2", "--block_size=2048",
+                   "--benchmarks=fillseq"})
+                .code,
+            0);
+  ASSERT_THAT(ReadWhole(db_ + "/OPTIONS"), HasSubstr("block_size = 2 KiB\n"));
+  ASSERT_EQ(Bench({"--use_existing_db", "--num_column_families=2",
+                   "--benchmarks=stats"})
+                .code,
+            0);
+  EXPECT_THAT(ReadWhole(db_ + "/OPTIONS"),
+              testing::Not(HasSubstr("block_size = 2 KiB\n")));
 }
 
 TEST_F(LissomBench, RepeatsWarmUpAndAreSummedUp) {

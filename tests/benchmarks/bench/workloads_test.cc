@@ -71,12 +71,18 @@ TEST(Workloads, EachDoesItsCount) {
       {"seekrandom", 1000, false, "(1000 of 1000 found)"},
       {"multireadrandom", 1000, true, "(1000 of 1000 found)"},
       {"readwhilewriting", 1000, true, "(1000 of 1000 found)"},
+      {"readwhilemerging", 1000, true, "(1000 of 1000 found)"},
+      {"seekrandomwhilewriting", 1000, false, "(1000 of 1000 found)"},
+      {"seekrandomwhilemerging", 1000, false, "(1000 of 1000 found)"},
       {"readrandomwriterandom", 1000, false,
        "( reads:900 writes:100 total:1000 found:900)"},
       {"updaterandom", 1000, true, "( updates:1000 found:1000)"},
       {"locktransaction", 1000, true, "( conflicts:0)"},
       {"optimistictransaction", 1000, true, "( conflicts:0)"},
+      {"randomtransaction", 1000, true, "( transactions:1000 aborts:0)"},
       {"flush", 1, false},
+      {"compact0", 1, false},
+      {"compactall", 1, false},
       {"compact", 1, false},
       {"waitforidle", 1, false},
       {"waitforcompaction", 1, false},
@@ -84,6 +90,7 @@ TEST(Workloads, EachDoesItsCount) {
       {"deleteseq", 1000, false},
       {"deleterange", 10, false},
       {"fillrandom", 1000, true},
+      {"filluniquerandom", 1000, true},
       {"fillbatch", 1000, true},
       {"fillsync", 1, true, "(1 ops)"},
       {"ycsbload", 1000, true},
@@ -96,7 +103,8 @@ TEST(Workloads, EachDoesItsCount) {
   };
   std::string names;
   for (const Expected& expected : all) names += expected.name + ",";
-  const std::map<std::string, Line> lines = RunAll({"--benchmarks=" + names});
+  const std::map<std::string, Line> lines =
+      RunAll({"--transaction_db", "--benchmarks=" + names});
   for (const Expected& expected : all) {
     const auto line = lines.find(expected.name);
     ASSERT_NE(line, lines.end()) << expected.name;
@@ -156,6 +164,17 @@ TEST(Workloads, KeysMayBeInSeveralColumnFamilies) {
   EXPECT_EQ(lines.at("readseq").operations, 1000U);
   EXPECT_EQ(lines.at("readreverse").operations, 1000U);
   EXPECT_EQ(lines.at("deleteseq").operations, 1000U);
+}
+
+TEST(Workloads, AUniqueFillPutsEachKeyOnce) {
+  for (const uint64_t keys : {1U, 2U, 1000U, 1024U, 1025U}) {
+    const auto lines = RunAll(
+        {"--num=" + std::to_string(keys), "--threads=2", "--reads=5000",
+         "--batch_size=7", "--benchmarks=filluniquerandom,readseq,readrandom"});
+    EXPECT_EQ(lines.at("filluniquerandom").operations, keys);
+    EXPECT_EQ(lines.at("readseq").operations, 2 * keys);
+    EXPECT_EQ(lines.at("readrandom").message, "(5000 of 5000 found)");
+  }
 }
 
 // What was deleted is gone, and what reads follow sees it.
