@@ -12,7 +12,7 @@ project(lissom VERSION ${lissom_numbers} LANGUAGES CXX
 
 option(LISSOM_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
-option(LISSOM_BUILD_TOOLS "Build the programs lissom and lissom_demo" ${PROJECT_IS_TOP_LEVEL})
+option(LISSOM_BUILD_TOOLS "Build the programs lissom, lissom_bench and lissom_demo" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_CLUSTER "Build the cluster layer: lissom::cluster and lissomd" OFF)
 option(LISSOM_REQUIRE_SERVER "Fail if a library is missing that LISSOM_CLUSTER needs" OFF)
@@ -63,6 +63,9 @@ if(LISSOM_BUILD_JAVA)
   add_subdirectory(src/java)
 elseif(LISSOM_BUILD_TESTS AND LISSOM_TEST_BINDINGS AND JAVA_INCLUDE_PATH2)
   add_subdirectory(src/java EXCLUDE_FROM_ALL)  # Only for clang-tidy, which needs its commands.
+endif()
+if((PROJECT_IS_TOP_LEVEL AND LISSOM_BUILD_TOOLS) OR LISSOM_BUILD_BENCHMARKS)
+  add_subdirectory(benchmarks/bench)
 endif()
 include(product)
 if(LISSOM_BUILD_JAVA)

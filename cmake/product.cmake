@@ -140,7 +140,7 @@ write_basic_package_version_file(
 install(FILES ${PROJECT_BINARY_DIR}/lissomConfig.cmake ${CMAKE_CURRENT_LIST_DIR}/lissomLibraries.cmake
   ${PROJECT_BINARY_DIR}/lissomConfigVersion.cmake DESTINATION ${package_dir})
 
-foreach(program lissom_cli lissomd)
+foreach(program lissom_cli lissom_bench lissomd)
   if(TARGET ${program})
     install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
   endif()

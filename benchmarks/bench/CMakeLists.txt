@@ -9,7 +9,7 @@ lissom_library(bench_workloads
 lissom_library(bench_engine SRCS lissom_engine.cc DEPS lissom::db lissom::util)
 find_package(nlohmann_json REQUIRED)
 lissom_library(bench_report
-  SRCS bench_flags.cc flag_parser.cc json_report.cc machine.cc progress.cc
+  COLD bench_flags.cc flag_parser.cc json_report.cc machine.cc progress.cc
        repeat.cc text_report.cc
   DEPS lissom::bench_engine lissom::bench_workloads absl::str_format
        nlohmann_json::nlohmann_json)

@@ -86,6 +86,11 @@ mv "$stage" "$scratch/moved"
 by_find_package "static, moved" "$scratch/moved/usr"
 by_pkg_config "static, moved" "$scratch/moved/usr"
 
+logged "the installed lissom_bench" "$scratch/moved/usr/bin/lissom_bench" "--db=$scratch/bench.db" \
+  --benchmarks=filluniquerandom,compactall,readrandom --num=1000 --compression_type=snappy
+grep -q '(1000 of 1000 found)' "$scratch/log" || fail "the installed lissom_bench does not find its keys"
+printf '  %-50s runs\n' 'static, moved: lissom_bench'
+
 # The size of a stripped program that does nothing, linked with these flags.
 program_bytes() {
   logged "an empty program" "${CXX:-g++}" -s -x c++ - -x none -o "$scratch/empty" "$@" <<<'int main() {}'
