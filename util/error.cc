@@ -1,14 +1,16 @@
 #include "util/error.h"
 
+#include <algorithm>
+#include <array>
 #include <cerrno>
-#include <cinttypes>
-#include <cstdio>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "util/strings.h"
 
 #if defined(__has_feature)
@@ -23,7 +25,8 @@ namespace lissom {
 namespace {
 
 // The URL names the header that explains the payload. The payload is text,
-// because absl::Status::ToString prints payloads.
+// because absl::Status::ToString prints payloads. It leaves out the fields that
+// have their default value.
 constexpr char kPayloadUrl[] = "lissom/status.h#ErrorDetail";
 // Few errors have the other fields, and names may have any bytes. So each has a
 // payload of its own, which is absent if the field is empty.
@@ -46,6 +49,44 @@ void SetText(absl::Status& status, const char* url, const std::string& text) {
 std::string GetText(const absl::Status& status, const char* url) {
   const absl::optional<absl::Cord> cord = status.GetPayload(url);
   return cord.has_value() ? std::string(*cord) : std::string();
+}
+
+// The names of the values of ErrorKind and Severity in the payload.
+constexpr auto kKindNames = std::to_array<std::string_view>(
+    {"other",           "io",           "corruption",     "missing_file",
+     "no_space",        "no_resources", "permission",     "locked",
+     "callback",        "stalled",      "no_database",    "foreign_files",
+     "comparator",      "forked",       "merge_operator", "conflict",
+     "deadlock",        "read_only",    "dropped_family", "family_exists",
+     "database_exists", "no_backup",    "lock_timeout",   "key_too_long",
+     "own_table"});
+constexpr auto kSeverityNames =
+    std::to_array<std::string_view>({"call", "job", "writes"});
+
+// A value without a name is written as its number.
+template <typename Enum>
+std::string NameIn(std::span<const std::string_view> names, Enum value) {
+  const auto number = static_cast<size_t>(value);
+  return number < names.size() ? std::string(names[number])
+                               : absl::StrCat(number);
+}
+
+template <typename Enum>
+Enum ValueIn(std::span<const std::string_view> names, absl::string_view name) {
+  int number = 0;
+  if (absl::SimpleAtoi(name, &number)) return static_cast<Enum>(number);
+  const auto found = std::ranges::find(names, ToStd(name));
+  return found == names.end() ? Enum{}
+                              : static_cast<Enum>(found - names.begin());
+}
+
+// If `text` begins with `label`, removes it and the word after it, and returns
+// that word. Otherwise returns an empty view.
+absl::string_view TakeField(absl::string_view& text, absl::string_view label) {
+  if (!absl::ConsumePrefix(&text, label)) return {};
+  const absl::string_view word = text.substr(0, text.find(' '));
+  text.remove_prefix(word.size());
+  return word;
 }
 
 struct Mapping {
@@ -104,12 +145,18 @@ ErrorDetail KnownDetail(const absl::Status& s) {
 absl::Status WithDetail(absl::Status status, const ErrorDetail& detail) {
   const std::string message = PrintableText(ToStd(status.message()));
   if (message != ToStd(status.message())) status = Reworded(status, message);
-  const std::string fields =
-      absl::StrCat("kind=", static_cast<int>(detail.kind),
-                   " severity=", static_cast<int>(detail.severity),
-                   " errno=", detail.error_number, " offset=",
-                   static_cast<int64_t>(detail.offset),  // -1: none.
-                   " file=", detail.file);
+  std::string fields = "kind=" + NameIn(kKindNames, detail.kind);
+  if (detail.severity != Severity::kCall) {
+    absl::StrAppend(&fields,
+                    " severity=", NameIn(kSeverityNames, detail.severity));
+  }
+  if (detail.error_number != 0) {
+    absl::StrAppend(&fields, " errno=", detail.error_number);
+  }
+  if (detail.offset != ErrorDetail::kNoOffset) {
+    absl::StrAppend(&fields, " offset=", detail.offset);
+  }
+  if (!detail.file.empty()) absl::StrAppend(&fields, " file=", detail.file);
   SetText(status, kPayloadUrl, fields);
   SetText(status, kKeyUrl, detail.key);
   SetText(status, kStallCauseUrl,
@@ -123,20 +170,23 @@ absl::Status WithDetail(absl::Status status, const ErrorDetail& detail) {
 
 std::optional<ErrorDetail> DetailOf(const absl::Status& s) {
   const std::string payload = GetText(s, kPayloadUrl);
-  if (payload.empty()) return std::nullopt;
-  uint8_t kind, severity;
-  int64_t offset;
+  absl::string_view rest = payload;
+  const absl::string_view kind = TakeField(rest, "kind=");
+  if (kind.empty()) return std::nullopt;  // Not written by WithDetail.
   ErrorDetail detail;
-  int file_at = 0;  // Stays 0 if the text before it differs.
-  (void)std::sscanf(payload.c_str(),
-                    "kind=%" SCNu8 " severity=%" SCNu8
-                    " errno=%d offset=%" SCNd64 " file=%n",
-                    &kind, &severity, &detail.error_number, &offset, &file_at);
-  if (file_at == 0) return std::nullopt;  // Not written by WithDetail.
-  detail.kind = static_cast<ErrorKind>(kind);
-  detail.severity = static_cast<Severity>(severity);
-  detail.offset = static_cast<uint64_t>(offset);
-  detail.file = payload.substr(static_cast<size_t>(file_at));
+  detail.kind = ValueIn<ErrorKind>(kKindNames, kind);
+  detail.severity =
+      ValueIn<Severity>(kSeverityNames, TakeField(rest, " severity="));
+  if (int number = 0; absl::SimpleAtoi(TakeField(rest, " errno="), &number)) {
+    detail.error_number = number;
+  }
+  if (uint64_t offset = 0;
+      absl::SimpleAtoi(TakeField(rest, " offset="), &offset)) {
+    detail.offset = offset;
+  }
+  if (!rest.empty() && !absl::ConsumePrefix(&rest, " file="))
+    return std::nullopt;
+  detail.file = std::string(rest);
   detail.key = GetText(s, kKeyUrl);
   if (int cause = 0; absl::SimpleAtoi(GetText(s, kStallCauseUrl), &cause)) {
     detail.stall_cause = static_cast<StallCause>(cause);

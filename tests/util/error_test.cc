@@ -128,7 +128,7 @@ TEST(Error, WithoutDetailSaysSo) {
 }
 
 TEST(Error, IgnoresAForeignPayloadOfItsName) {
-  for (const char* payload : {"", "abc", "kind=4 severity=0 errno=28"}) {
+  for (const char* payload : {"", "abc", "kind=io colour=red"}) {
     absl::Status s = absl::InternalError("x");
     s.SetPayload("lissom/status.h#ErrorDetail", absl::Cord(payload));
     EXPECT_EQ(DetailOf(s), std::nullopt) << payload;
@@ -166,8 +166,22 @@ TEST(WithDetail, KeepsAKeyOfAnyBytes) {
 
 TEST(WithDetail, PrintsAsText) {
   EXPECT_THAT(ErrnoError(EIO, "read", "/db/7.log", 42).ToString(),
-              EndsWith("[lissom/status.h#ErrorDetail='kind=1 severity=0 "
+              EndsWith("[lissom/status.h#ErrorDetail='kind=io "
                        "errno=5 offset=42 file=/db/7.log']"));
+  EXPECT_THAT(KeyTooLongError().ToString(), EndsWith("='kind=key_too_long']"));
+  EXPECT_THAT(
+      WithDetail(absl::InternalError("x"),
+                 {.kind = ErrorKind::kOwnTable, .severity = Severity::kWrites})
+          .ToString(),
+      EndsWith("='kind=own_table severity=writes']"));
+}
+
+TEST(WithDetail, KeepsEveryKindEvenWithoutAName) {
+  for (int number = 0; number <= UINT8_MAX; ++number) {
+    const auto kind = static_cast<ErrorKind>(number);
+    EXPECT_EQ(KindOf(WithDetail(absl::InternalError("x"), {.kind = kind})),
+              kind);
+  }
 }
 
 TEST(WithDetail, MakesTheMessageTextAndKeepsThePath) {
