@@ -120,7 +120,8 @@ absl::StatusOr<std::string> MergeRule::Merge(
     return absl::FailedPreconditionError(absl::StrCat(
         "key ", QuotedName(input.key), " has merge operands, and ",
         WhyUnknown(),
-        "; give --operator, or let the database's own program compact it"));
+        "; give --operator, or let the database's own program call "
+        "CompactRange with bottommost_level_compaction = kForce"));
   }
   std::string value;
   if (!(ttl_ ? MergeWithTimestamps(*operator_, input, &value)

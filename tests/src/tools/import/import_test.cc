@@ -352,7 +352,9 @@ TEST_F(ImportTest, TheOperatorThatLdbRecordsIsNotTrusted) {
 
 TEST_F(ImportTest, OperandsAreMergedOnlyWithAKnownOperator) {
   MakeSource({"rocksdb own_operator", "merge k 1", "merge k 2"});
-  EXPECT_THAT(Refused(), AllOf(HasSubstr("'k'"), HasSubstr("'test.Own'")));
+  EXPECT_THAT(Refused(),
+              AllOf(HasSubstr("'k'"), HasSubstr("'test.Own'"),
+                    HasSubstr("bottommost_level_compaction = kForce")));
 
   // Another program has opened it since.
   SetBytes(request_.source + "/OPTIONS-000099",
