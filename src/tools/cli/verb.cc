@@ -21,6 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "db/open/options_heading.h"
+#include "db/open/read_only_state.h"
 #include "db/options/saved_options.h"
 #include "db/version/manifest.h"
 #include "lissom/comparator.h"
@@ -695,7 +696,15 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   } else if (!how.new_family) {
     LISSOM_RETURN_IF_ERROR(CheckFamily());
   }
+  // Open drops a torn tail, and reports that only to its logger.
+  const absl::StatusOr<std::vector<std::string>> torn_ends =
+      VerifyLogs(FileSystem::Posix(), directory_);
   absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, directory_);
+  if (db.ok() && torn_ends.ok()) {
+    for (const std::string& warning : *torn_ends) Warn(warning);
+  } else if (db.ok() && IsDataLoss(torn_ends.status())) {
+    Warn(MessageOf(torn_ends.status()));
+  }
   if (db.ok() && changes_keys_) {
     LISSOM_RETURN_IF_ERROR(PrepareChange(**db, directory_, force_));
   }
