@@ -9,6 +9,7 @@
 #include "db/backup/frozen_db.h"
 #include "db/backup/stored_file_index.h"
 #include "db/core/db_core.h"
+#include "db/data_files/file_origin.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"
@@ -133,9 +134,10 @@ absl::Status BackupEngine::RestoreBackup(
     LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*target, to));
     ManifestState without_tables = content.state;
     without_tables.tables.clear();
+    const FileId random = Random(SystemSeed()).NextFileId();
     return WriteCheckpoint({.files = target,
                             .source = path_,
-                            .id = Random(SystemSeed()).NextFileId(),
+                            .id = NewIdFor(content.state.database_id, random),
                             .cancelled = [] { return false; },
                             .add_tables =
                                 [&](const std::shared_ptr<FileSystem>& files,

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "db/data_files/file_origin.h"
 #include "db/filename.h"
 #include "db/files/disk_reserve.h"
 #include "db/files/guarded_files.h"
@@ -280,17 +281,20 @@ class Opener {
         .flush = [&](const TableSource& source,
                      const Ref<const Memtable>& memtable,
                      const std::shared_ptr<const Version>& version,
-                     const std::function<uint64_t()>& new_number)
+                     ManifestState& manifest)
             -> absl::StatusOr<std::optional<TableMetadata>> {
           if (!writes) return std::nullopt;
           const OutputDeps outputs{
               .source = source,
               .new_file_number =
                   [&] {
-                    made_tables_.push_back(new_number());
+                    made_tables_.push_back(manifest.NewFileNumber());
                     return made_tables_.back();
                   },
-              .new_file_id = [&] { return ids.NextFileId(); },
+              .new_file_id =
+                  [&] {
+                    return NewIdFor(manifest.database_id, ids.NextFileId());
+                  },
               .on_frame_check_failure =
                   [this](uint64_t, std::string_view message) {
                     deferred_log_.Log(LogLevel::kError, message);
@@ -375,8 +379,9 @@ class Opener {
         options_.keep_wal_bytes == 0 ? 0 : last - state.replay.last_applied;
     // Each session has other file ids, even with a fixed seed.
     const uint64_t seed = options_.random_seed + manifest.next_file_number;
+    const FileId id = Random(seed ^ kFirstLogId).NextFileId();
     const LogHeader first = {.number = manifest.next_file_number + 1,
-                             .id = Random(seed ^ kFirstLogId).NextFileId(),
+                             .id = NewIdFor(manifest.database_id, id),
                              .base_sequence = last};
     const bool is_taken = manifest.foreign_numbers.contains(first.number);
     Session session;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/file_origin.h"
 #include "db/data_files/table_check.h"
 #include "db/open/data_files.h"
 #include "db/open/directory_state.h"
@@ -36,7 +37,8 @@ absl::StatusOr<std::optional<std::string>> ReadEdge(FileSystem& files,
 
 // Only its end says what a table is, so a torn one may have any bytes.
 absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
-                                             const std::string& path) {
+                                             const std::string& path,
+                                             FileId& id) {
   constexpr std::string_view kRocksDb = "\xf7\xcf\xf4\x85\xb7\x41\xe2\x88";
   constexpr std::string_view kLevelDb = "\x57\xfb\x80\x8b\x24\x75\x47\xdb";
   // First, because the writer may finish the file at any moment.
@@ -52,6 +54,7 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
   if (magic != "lissomtb") return FileEvidence::kNone;
   const absl::StatusOr<TableIdentity> table = ReadTableIdentity(files, path);
   if (table.ok() && table->properties.external) return FileEvidence::kWriter;
+  if (table.ok()) id = table->id;
   if (table.ok() || absl::IsDataLoss(table.status()) ||
       absl::IsUnimplemented(table.status())) {
     return FileEvidence::kFormat;
@@ -61,13 +64,14 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
 
 absl::StatusOr<FileEvidence> EvidenceOfBytes(FileSystem& files,
                                              const std::string& path,
-                                             const FoundFile& file) {
-  if (file.type == FileType::kTable) return EvidenceOfTable(files, path);
+                                             FoundFile& file) {
+  if (file.type == FileType::kTable)
+    return EvidenceOfTable(files, path, file.id);
   return EvidenceOfHeader(files, path,
                           file.type == FileType::kBlob  ? "lissombl"
                           : file.type == FileType::kWal ? "lissomwl"
                                                         : "lissommf",
-                          file.number);
+                          file.number, &file.id);
 }
 
 // Without a whole manifest, what only a database writes counts as a proof.
@@ -119,12 +123,14 @@ bool MayBeOfUser(FileType type) {
 absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
                                               const std::string& path,
                                               std::string_view magic,
-                                              uint64_t number) {
+                                              uint64_t number, FileId* id) {
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> start,
-                          ReadEdge(files, path, 24, /*at_end=*/false));
+                          ReadEdge(files, path, 40, /*at_end=*/false));
   if (!start.has_value()) return FileEvidence::kForeign;
   const bool has_number = DecodeFixed64(start->data() + 16) == number;
   if (start->starts_with(magic)) {
+    const char* const at = start->data() + (magic == "lissombl" ? 8 : 24);
+    if (id != nullptr) *id = {DecodeFixed64(at), DecodeFixed64(at + 8)};
     return has_number ? FileEvidence::kProof : FileEvidence::kFormat;
   }
   const bool is_torn =
@@ -154,7 +160,7 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::string& directory,
                                         const std::vector<std::string>& names,
                                         const ManifestState& known,
-                                        bool is_whole) {
+                                        bool is_whole, bool has_marks) {
   auto named = NamedBy(known);
   FoundFiles found;
   uint64_t& next = found.next_number = known.next_file_number;
@@ -183,6 +189,12 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
       LISSOM_RETURN_IF_ERROR(ExamineFile(files,
                                          absl::StrCat(directory, "/", name),
                                          file.number >= copies_from, file));
+    }
+    if (HasOrigin(file.id) && NewIdFor(known.database_id, file.id) != file.id) {
+      file.evidence = FileEvidence::kForeign;
+    } else if (!has_marks && file.evidence == FileEvidence::kWriter &&
+               file.number < copies_from) {
+      file.evidence = FileEvidence::kProof;
     }
     if (file.evidence == FileEvidence::kProof) {
       next = std::max(next, file.number + 1);

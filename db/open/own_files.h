@@ -6,7 +6,8 @@
 // names it, or if the database can have written both its bytes and its number.
 // The less its bytes say, the closer its number must be to the file counter.
 // A file of SstFileWriter that the manifest does not name is the database's
-// only if it has a mark (db/data_files/ingest_mark.h).
+// only if it has a mark (db/data_files/ingest_mark.h). Any other file is not
+// the database's if its id has another origin (db/data_files/file_origin.h).
 #ifndef LISSOM_DB_OPEN_OWN_FILES_H_
 #define LISSOM_DB_OPEN_OWN_FILES_H_
 
@@ -43,6 +44,7 @@ struct FoundFile : ParsedFileName {
   std::string name;
   FileEvidence evidence = FileEvidence::kProof;
   absl::Status unread = {};  // With an error here it must not be removed.
+  FileId id = {};            // All zeros unless it was read from the file.
 };
 
 // The files whose names ParseFileName knows, by ascending numbers.
@@ -59,12 +61,13 @@ struct FoundFiles {
 };
 
 // Sorts out `names`, which are in `directory`. `known` is what can be read of
-// the manifest. Unless it `is_whole`, the files show how far the counter got.
+// the manifest. Unless it `is_whole`, the files show how far the counter got,
+// and unless it `has_marks`, files of SstFileWriter count as ingested tables.
 absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::string& directory,
                                         const std::vector<std::string>& names,
                                         const ManifestState& known,
-                                        bool is_whole);
+                                        bool is_whole, bool has_marks = true);
 // The same without a manifest.
 absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::string& directory,
@@ -77,10 +80,12 @@ absl::StatusOr<std::vector<uint64_t>> ListNeededLogs(
 
 // For a file that would begin with `magic` and have `number` at offset 16, as
 // logs and backups do. Damage to one of the two does not make it foreign.
+// Stores the id of a log or blob file in *id, unless that is null.
 absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
                                               const std::string& path,
                                               std::string_view magic,
-                                              uint64_t number);
+                                              uint64_t number,
+                                              FileId* id = nullptr);
 
 }  // namespace lissom
 

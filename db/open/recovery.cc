@@ -93,14 +93,13 @@ class Replayer {
   absl::Status Flush(ReplayMemtables::Family& family) {
     const Ref<const Memtable> memtable = memtables_.Take(family);
     if (!memtable) return absl::OkStatus();
-    const auto new_number = [this] { return state_.manifest.NewFileNumber(); };
     std::shared_ptr<const Version> version;
     if (!memtable->range_deletes().empty()) {
       LISSOM_ASSIGN_OR_RETURN(version, VersionOf(family.source->family));
     }
     LISSOM_ASSIGN_OR_RETURN(
         std::optional<TableMetadata> table,
-        deps_.flush(*family.source, memtable, version, new_number));
+        deps_.flush(*family.source, memtable, version, state_.manifest));
     if (table.has_value()) state_.tables.push_back(*std::move(table));
     LISSOM_SYNC_POINT("Recovery:Flushed");
     return absl::OkStatus();

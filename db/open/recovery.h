@@ -48,11 +48,10 @@ struct RecoveryDeps {
   // Writes a memtable to a table of level 0. `source` is that of its column
   // family. `version` has the family's tables of the manifest; it may be null
   // if the memtable has no range deletes. The numbers of new files come
-  // from `new_number`.
+  // from `manifest`.
   std::function<absl::StatusOr<std::optional<TableMetadata>>(
       const TableSource& source, const Ref<const Memtable>& memtable,
-      const std::shared_ptr<const Version>& version,
-      const std::function<uint64_t()>& new_number)>
+      const std::shared_ptr<const Version>& version, ManifestState& manifest)>
       flush;
   OrderOfFamily order_of = nullptr;  // See SourcesOfFamilies.
   // If there are several column families, their changes may use this much

@@ -8,6 +8,7 @@
 #include "db/backup/checkpoint.h"
 #include "db/backup/rocksdb_options_file.h"
 #include "db/data_files/blob_format.h"
+#include "db/data_files/file_origin.h"
 #include "db/open/data_files.h"
 #include "db/open/options_io.h"
 #include "db/options/family_options.h"
@@ -67,7 +68,7 @@ class ReadOnlyCheckpoint {
     return WriteCheckpoint(
         {.files = deps_.options.file_system,
          .source = deps_.state.source->directory,
-         .id = ids_.NextFileId(),
+         .id = NewId(),
          .cancelled = deps_.cancelled,
          .add_tables = [this](const std::shared_ptr<FileSystem>& files,
                               ManifestState& to) { return Fill(files, to); },
@@ -87,6 +88,10 @@ class ReadOnlyCheckpoint {
   }
 
  private:
+  FileId NewId() {
+    return NewIdFor(deps_.state.manifest.database_id, ids_.NextFileId());
+  }
+
   absl::Status Fill(const std::shared_ptr<FileSystem>& files,
                     ManifestState& state) {
     for (const bool open : {false, true}) {
@@ -207,7 +212,7 @@ class ReadOnlyCheckpoint {
         FlushResult flushed,
         RunFlush({.source = target,
                   .new_file_number = [&] { return state.next_file_number++; },
-                  .new_file_id = [this] { return ids_.NextFileId(); }},
+                  .new_file_id = [this] { return NewId(); }},
                  {.options = options,
                   .memtables = {tree.memtables.rbegin(), tree.memtables.rend()},
                   .snapshots = {deps_.state.last_sequence},

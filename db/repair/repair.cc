@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/batch/batch_format.h"
+#include "db/data_files/file_origin.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/open/data_files.h"
@@ -64,11 +65,12 @@ absl::Status CheckIsToRepair(FileSystem& files, const std::string& path) {
   if (state.ok() ? *state == DirectoryState::kEmpty
                  : absl::IsInvalidArgument(state.status())) {
     // Tables alone may be a user's copies, but a repair is asked to use them.
-    LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
-                            SortOutFiles(files, path,
-                                         files.ListDirectory(path).value_or(
-                                             std::vector<std::string>()),
-                                         ManifestState(), /*is_whole=*/false));
+    const auto names =
+        files.ListDirectory(path).value_or(std::vector<std::string>());
+    LISSOM_ASSIGN_OR_RETURN(
+        const FoundFiles found,
+        SortOutFiles(files, path, names, {}, /*is_whole=*/false,
+                     /*has_marks=*/false));
     for (const FoundFile& file : found.own) {
       if (file.type == FileType::kTable &&
           file.evidence == FileEvidence::kProof)
@@ -97,8 +99,10 @@ absl::Status NoteLoggedBatch(std::string_view batch, ManifestState& state) {
 
 class Repairer {
  public:
-  Repairer(const Options& options, const std::string& path)
-      : job_(options, path), lost_(*options.file_system, path) {}
+  Repairer(const Options& options, const std::string& path, bool had_lock)
+      : job_(options, path),
+        lost_(*options.file_system, path),
+        had_lock_(had_lock) {}
 
   absl::StatusOr<RepairReport> Run() {
     LISSOM_ASSIGN_OR_RETURN(const LostDirectory::Last last, lost_.Inspect());
@@ -138,8 +142,21 @@ class Repairer {
                                                  /*is_whole=*/true));
     // A manifest that was cut between two edits names files that are gone.
     if (!remains_.is_whole || known.is_torn || !found_.has_all_named) {
-      LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names,
-                                                   known, /*is_whole=*/false));
+      // The ingested tables have marks if a release that gives files an origin
+      // has opened the database for writing. A checkpoint has no LOCK.
+      bool has_marks = false;
+      LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names, {},
+                                                   /*is_whole=*/false));
+      for (const FoundFile& file : found_.own) {
+        has_marks |= file.type == FileType::kIngestMark;
+        if (!HasOrigin(file.id)) continue;
+        has_marks |= had_lock_;
+        // The new id keeps this origin, because the blob files stay.
+        if (!remains_.has_state) remains_.state.database_id = file.id;
+      }
+      LISSOM_ASSIGN_OR_RETURN(found_,
+                              SortOutFiles(files, directory, names, known,
+                                           /*is_whole=*/false, has_marks));
     }
     present_ = ByType(found_.own);
     // The lost manifest may have been overwritten with anything.
@@ -302,14 +319,6 @@ class Repairer {
     }
     if (!found_.foreign.empty()) {
       absl::StrAppend(&reason, "; ", found_.DescribeForeign());
-    }
-    // A checkpoint that was never opened has no marks of ingested tables, and
-    // neither has a database of release 0.7.0.
-    if (std::ranges::count(found_.foreign, FileEvidence::kWriter,
-                           &FoundFile::evidence) != 0) {
-      absl::StrAppend(&reason,
-                      "; if the database had ingested a .sst file among them, "
-                      "its keys are missing until you ingest it again");
     }
     job_.Hurt({.kind = HurtRange::Kind::kUnconfirmed, .reason = reason});
     return absl::OkStatus();
@@ -542,6 +551,7 @@ class Repairer {
   RepairJob job_;
   BlobSalvage blobs_{job_};
   LostDirectory lost_;
+  const bool had_lock_;  // The file LOCK existed before the repair.
   FoundFiles found_;
   NumberedFiles present_;  // Without the logs in flushed_logs_.
   std::vector<uint64_t> flushed_logs_;
@@ -573,6 +583,8 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
                           options.file_system->OpenDirectory(path));
   if (opened != nullptr) options.file_system = std::move(opened);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo old_lock,
+                          options.file_system->GetFileInfo(LockFileName(path)));
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock,
                           options.file_system->LockFile(LockFileName(path)));
   const GuardedDirectory guarded =
@@ -582,7 +594,8 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   if (const auto saved = ReadSavedOptions(*guarded.files, path); saved.ok()) {
     saved->AddUnlisted(options).IgnoreError();
   }
-  return Repairer(options, path).Run();
+  return Repairer(options, path, old_lock.type != FileInfo::Type::kAbsent)
+      .Run();
 }
 
 }  // namespace lissom

@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/data_files/file_origin.h"
 #include "db/data_files/table_file.h"
 #include "db/output/table_output.h"
 #include "db/version/manifest.h"
@@ -84,7 +85,7 @@ class RepairJob {
     return (table.is_new ? new_sources_ : sources_).at(table.meta.family);
   }
   OutputDeps OutputsOf(uint32_t family);
-  FileId NewFileId() { return ids_.NextFileId(); }
+  FileId NewFileId() { return NewIdFor(state_.database_id, ids_.NextFileId()); }
 
   // Reports the keys between the ends of a table. `family` is as in HurtRange.
   void Hurt(HurtRange::Kind kind, std::string family,

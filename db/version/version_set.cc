@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/file_origin.h"
 #include "db/filename.h"
 #include "db/version/manifest.h"
 #include "db/version/retired_files.h"
@@ -124,6 +125,7 @@ struct VersionSet::Rep {
   // Relaxed: only uniqueness matters.
   std::atomic<uint64_t> next_file_number{1};
   std::set<uint64_t> foreign_numbers;  // Only Begin changes it.
+  FileId database_id;                  // Only Begin changes it.
   // Set by RaiseLastSequence. Relaxed: it only increases, and a writer whose
   // sequence must be in an edit has raised it before, on the same thread.
   std::atomic<SequenceNumber> last_sequence{0};
@@ -224,6 +226,7 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
   }
   RaiseTo(next_file_number, state.next_file_number + 1);
   foreign_numbers = state.foreign_numbers;
+  database_id = edit.database_id.value_or(state.database_id);
   RaiseTo(last_sequence, state.last_sequence);
   // A family without tables has a Version, too.
   if (!base->trees.contains(0)) {
@@ -627,7 +630,7 @@ FamilyVersions VersionSet::Rep::TreesNamedBy(const VersionEdit& edit) {
 
 FileId VersionSet::Rep::NewFileId() {
   MutexLock lock(mu);
-  return random.NextFileId();
+  return NewIdFor(database_id, random.NextFileId());
 }
 
 std::shared_ptr<const Version> VersionSet::current(uint32_t family) const {

@@ -1,5 +1,6 @@
 // Databases that released versions wrote open whole. The samples are in
 // tests/testdata/released, whose README describes them and their digests.txt.
+#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <fstream>
@@ -22,6 +23,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/merge_operator.h"
 #include "lissom/repair.h"
 #include "lissom/update_iterator.h"
 #include "tests/support/expect_ok.h"
@@ -609,6 +611,38 @@ TEST(ReleasedData, OfVersion060StayOutsideTheRangeOfAPlainCompactRange) {
   EXPECT_TRUE(fs::exists(path / "000003.sst"));
   ASSERT_OK((*db)->CompactRange({.rewrite_last_level = true}, "\xff", "\xff"));
   EXPECT_FALSE(fs::exists(path / "000003.sst"));
+}
+
+// Releases up to 0.7.0 gave their ingested tables no marks.
+TEST(ReleasedData, KeepIngestedTablesInARepairWithoutAManifest) {
+  Options options;
+  options.merge_operator = MergeOperator::StringAppend(',');
+  const auto keys_in = [&](const fs::path& path) {
+    std::vector<std::string> keys;
+    const auto db = DB::OpenReadOnly(options, path.string());
+    EXPECT_OK(db);
+    if (!db.ok()) return keys;
+    const auto it = (*db)->NewIterator({});
+    for (it->SeekToFirst(); it->Valid(); it->Next()) {
+      keys.emplace_back(it->key());
+    }
+    EXPECT_OK(it->status());
+    return keys;
+  };
+  for (const char* const name :
+       {"format-0.5/amid-writes-killed", "format-0.5/trimmed-killed"}) {
+    SCOPED_TRACE(name);
+    const TemporaryDirectory scratch("released_data_test");
+    const fs::path path = fs::path(scratch.path()) / "db";
+    fs::copy(fs::path(LISSOM_RELEASED_DATA) / name, path,
+             fs::copy_options::recursive);
+    const std::vector<std::string> keys = keys_in(path);
+    ASSERT_FALSE(keys.empty());
+    ASSERT_TRUE(fs::remove(path / "MANIFEST-000001"));
+    ASSERT_OK(DB::Repair(options, path.string()));
+    // Keys may come back that an ingested file had deleted.
+    EXPECT_TRUE(std::ranges::includes(keys_in(path), keys));
+  }
 }
 
 TEST(ReleasedData, OfVersion070OpenWhole) { ExpectAllWhole("format-0.7", 7); }

@@ -1,5 +1,5 @@
-// Files of SstFileWriter that wait in the database directory, under names that
-// the database could have given to its own tables.
+// Files of SstFileWriter or of other databases that wait in the database
+// directory, under names that the database could have given to its own files.
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -10,6 +10,7 @@
 #include "db/filename.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
 #include "lissom/sst_file.h"
@@ -155,6 +156,83 @@ TEST_F(WaitingFiles, DifferFromIngestedTablesEvenWithoutAManifest) {
             (db_on_disk::Content{{{"default", "/outside"}, "ingested"},
                                  {{"default", "a"}, "flushed"}}));
   EXPECT_THAT(BytesOf(*disk_), IsSupersetOf(waiting_));
+}
+
+TEST_F(WaitingFiles, StayOutOfARepairEvenIfNoTableWasIngested) {
+  FlushKey("a");
+  AddWaiting(123);
+  RemoveManifest();
+  // Close may leave no WAL.
+  for (const std::string& path : FilesWith(*disk_, ".log")) {
+    Must(disk_->RemoveFile(path, {}));
+  }
+  Must(DB::Repair(options_, "/db"));
+  Open();
+  EXPECT_EQ(db_on_disk::ContentOf(*db_).size(), 1u);
+  EXPECT_THAT(BytesOf(*disk_), IsSupersetOf(waiting_));
+}
+
+TEST_F(WaitingFiles, ARepairOfACheckpointNeedsNoMarks) {
+  FlushKey("a");
+  WriteFile("/outside");
+  Ingest("/outside", /*move=*/true);
+  Must(db_->CreateCheckpoint({}, "/copy"));
+  const db_on_disk::Content content = db_on_disk::ContentOf(*db_);
+  RemoveManifest();
+  Must(DB::Repair(options_, "/copy"));
+  EXPECT_EQ(db_on_disk::ContentOf(*Must(DB::Open(options_, "/copy"))), content);
+}
+
+TEST_F(WaitingFiles, CopiesFromAnotherDatabaseStay) {
+  Options options = options_;
+  options.create_if_missing = true;
+  options.min_blob_size = 100;
+  // A flush, a recovery and a compaction each write files.
+  auto other = Must(DB::Open(options, "/other"));
+  std::map<std::string, std::string> copies;
+  const auto copy = [&] {
+    for (const std::string& path : FilesWith(*disk_, "/other/0")) {
+      const std::string bytes = Must(disk_->GetBytes(path));
+      copies["/db/0001" + path.substr(path.rfind('.') - 2)] = bytes;
+    }
+  };
+  Must(other->Put({}, "a", std::string(200, 'a')));
+  Must(other->Flush());
+  Must(other->Put({}, "a", "logged"));
+  other.reset();
+  other = Must(DB::Open(options, "/other"));
+  copy();
+  Must(other->CompactRange({}, {}, {}));
+  copy();
+  FlushKey("b");
+  for (const auto& [path, bytes] : copies) Must(disk_->SetBytes(path, bytes));
+  Use(disk_->Clone());  // As after a kill.
+  Open();
+  EXPECT_EQ(db_on_disk::ContentOf(*db_).size(), 1u);
+  db_.reset();
+  Must(DB::Destroy(options_, "/db"));
+  EXPECT_THAT(BytesOf(*disk_), IsSupersetOf(copies));
+  EXPECT_EQ(FilesWith(*disk_, "/db/").size(), copies.size());
+}
+
+// These databases have new ids, but may still have files of the first one.
+TEST_F(WaitingFiles, InheritedTablesAreRemovedWhenTheyAreLeftOver) {
+  FlushKey("a");
+  const std::string table = Must(disk_->GetBytes(FilesWith(*disk_, ".sst")[0]));
+  Must(db_->CreateCheckpoint({}, "/checkpoint"));
+  Must(Must(DB::OpenReadOnly(options_, "/db"))->CreateCheckpoint({}, "/read"));
+  const auto backups =
+      Must(BackupEngine::Open({.file_system = disk_}, "/backups"));
+  Must(backups->RestoreBackup(Must(backups->CreateBackup(*db_)).id,
+                              "/restored"));
+  db_.reset();
+  Must(disk_->RemoveFile(FilesWith(*disk_, "/db/MANIFEST").at(0), {}));
+  Must(DB::Repair(options_, "/db"));
+  for (const std::string path : {"/checkpoint", "/read", "/restored", "/db"}) {
+    Must(disk_->SetBytes(TableFileName(path, 123), table));
+    Must(DB::Open(options_, path));
+    EXPECT_FALSE(disk_->GetBytes(TableFileName(path, 123)).ok()) << path;
+  }
 }
 
 // The first table has no mark at first, as in a checkpoint.

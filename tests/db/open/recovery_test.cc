@@ -226,15 +226,15 @@ class RecoveryTest : public ::testing::Test {
         .log = logger_,
         .flush = [this](const TableSource&, const Ref<const Memtable>& memtable,
                         const std::shared_ptr<const Version>&,
-                        const std::function<uint64_t()>& new_number) {
-          return Flush(*memtable, new_number);
+                        ManifestState& manifest) {
+          return Flush(*memtable, manifest);
         }};
     return Recover(deps);
   }
 
   // Remembers the entries; there is no file.
-  absl::StatusOr<std::optional<TableMetadata>> Flush(
-      const Memtable& memtable, const std::function<uint64_t()>& new_number) {
+  absl::StatusOr<std::optional<TableMetadata>> Flush(const Memtable& memtable,
+                                                     ManifestState& manifest) {
     std::string entries;
     const auto it = memtable.NewIterator();
     for (it->SeekToFirst(); it->Valid(); it->Next()) {
@@ -246,7 +246,7 @@ class RecoveryTest : public ::testing::Test {
     if (!flush_status_.ok()) return flush_status_;
     if (flush_makes_nothing_) return std::nullopt;
     TableMetadata table;
-    table.number = new_number();
+    table.number = manifest.NewFileNumber();
     return table;
   }
 
