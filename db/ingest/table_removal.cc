@@ -39,7 +39,8 @@ std::map<uint64_t, int> Removable(
       const auto overlaps = [&](const Ref<const Memtable>& memtable) {
         return MayOverlap(keyspace.order(), *memtable, {&meta, 1});
       };
-      if (level == 0 || !numbers.contains(meta.number) ||
+      if ((level == 0 && table != version->level(0).back()) ||
+          !numbers.contains(meta.number) ||
           claims.tables.contains(meta.number) ||
           (has_operands && std::ranges::any_of(memtables, overlaps))) {
         staying.emplace_back(level, SpanOf(meta));
@@ -51,7 +52,7 @@ std::map<uint64_t, int> Removable(
   while (!staying.empty() && !removable.empty()) {
     const auto [level, span] = staying.back();
     staying.pop_back();
-    for (int n = 1; n < (has_operands ? Version::kLevels : level); ++n) {
+    for (int n = 0; n < (has_operands ? Version::kLevels : level); ++n) {
       for (const auto& table : version->Overlapping(n, span)) {
         if (removable.erase(table->meta().number) != 0) {
           staying.emplace_back(n, SpanOf(table->meta()));

@@ -13,7 +13,7 @@
 namespace lissom {
 
 // Durably removes the tables of `family` with these numbers. A table stays if
-// - it is in level 0, or a running compaction uses it;
+// - it is in level 0 and not the oldest there, or a running compaction uses it;
 // - an older table that stays overlaps it, because old values would come back;
 // - the family has merge operands, and any memtable or any table that stays
 //   overlaps it, because the result of an operand must never change

@@ -103,7 +103,8 @@ void DeleteTablesIn(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
   }
   const Comparator& order = *its.comparator;
   DeleteTables(*handle, its, [&](const LiveTable& table) {
-    return (begin.data() == nullptr ||
+    return table.level > 0 &&
+           (begin.data() == nullptr ||
             order.Compare(begin, table.smallest_key) <= 0) &&
            (end.data() == nullptr ||
             order.Compare(table.largest_key, end) < (includes_end ? 1 : 0));

@@ -94,6 +94,23 @@ TEST_F(CFiles, ADeletedFileLeavesTheDiskAndStaysDeleted) {
   EXPECT_EQ(Get("a") + Get("c"), "absentold");
 }
 
+TEST_F(CFiles, OnlyTheOldestFileOfLevel0CanBeDeletedByItsName) {
+  rocksdb_options_set_disable_auto_compactions(options_, 1);
+  ASSERT_EQ(Open(), "");
+  for (const char* const key : {"a", "b"}) {
+    ASSERT_EQ(Put(key, key), "");
+    ASSERT_EQ(Flush(), "");
+  }
+  ASSERT_EQ(Property("num-files-at-level0"), 2u);
+  const auto files = Owned(rocksdb_livefiles(db_), rocksdb_livefiles_destroy);
+  const std::string one = rocksdb_livefiles_name(files.get(), 0);
+  const std::string other = rocksdb_livefiles_name(files.get(), 1);
+  rocksdb_delete_file(db_, std::max(one, other).c_str());
+  EXPECT_EQ(DeleteFiles(nullptr, nullptr), "ab");
+  rocksdb_delete_file(db_, std::min(one, other).c_str());
+  EXPECT_EQ(Get("a") + Get("b"), "absentb");
+}
+
 TEST_F(CFiles, DeletingFilesBringsNoOldValueBack) {
   ASSERT_EQ(c_helpers::Set(options_,
                            "disable_auto_compactions=true;"
