@@ -44,15 +44,16 @@ std::vector<Bytes> ListFamilies(const rocksdb_options_t* given,
 }
 
 rocksdb_t* OpenInMode(const c::OpenRequest& request, OpenMode mode,
-                      const std::vector<int64_t>& lock_timeouts) try {
+                      const std::vector<int64_t>& lock_limits) try {
   if (mode == OpenMode::kWriter) return c::OpenWriter(request);
   if (mode == OpenMode::kOptimistic) return c::OpenOptimistic(request);
   if (mode != OpenMode::kLocks) {
     return c::OpenReader(request, mode == OpenMode::kReaderWithoutLog);
   }
   rocksdb_transactiondb_options_t locks;
-  locks.default_lock_timeout = lock_timeouts.at(0);
-  locks.transaction_lock_timeout = lock_timeouts.at(1);
+  locks.default_lock_timeout = lock_limits.at(0);
+  locks.transaction_lock_timeout = lock_limits.at(1);
+  locks.max_num_locks = lock_limits.at(2);
   return c::OpenWithLocks(request, locks);
 } catch (const c::Error&) {
   // For a database of RocksDB, this has the advice that Java's users need.
@@ -66,7 +67,7 @@ rocksdb_t* OpenForJava(const rocksdb_options_t* options,
                        const std::string& path, const std::vector<Bytes>& names,
                        const std::vector<int64_t>& family_options,
                        const std::vector<int64_t>& ttl_seconds, int mode,
-                       const std::vector<int64_t>& lock_timeouts) {
+                       const std::vector<int64_t>& lock_limits) {
   c::OpenRequest request = {.options = options,
                             .path = path,
                             .is_ttl_db = !ttl_seconds.empty(),
@@ -76,7 +77,7 @@ rocksdb_t* OpenForJava(const rocksdb_options_t* options,
         {names[i], Type<rocksdb_options_t*>::From(family_options.at(i)),
          request.is_ttl_db ? static_cast<int>(ttl_seconds.at(i)) : 0});
   }
-  return OpenInMode(request, static_cast<OpenMode>(mode), lock_timeouts);
+  return OpenInMode(request, static_cast<OpenMode>(mode), lock_limits);
 }
 
 void AwaitListenersOf(rocksdb_t* db) { db->AwaitListeners(); }

@@ -45,12 +45,14 @@ struct JavaTransaction final : rocksdb_transaction_t {
 
 JavaTransaction* NewJavaTransaction(rocksdb_t* database,
                                     const rocksdb_writeoptions_t* write,
-                                    int64_t lock_timeout, int64_t expiration) {
+                                    int64_t lock_timeout, int64_t expiration,
+                                    int64_t max_batch_bytes) {
   auto made = std::make_unique<JavaTransaction>();
   if (auto* const locking = dynamic_cast<rocksdb_transactiondb_t*>(database)) {
     rocksdb_transaction_options_t options;
     options.lock_timeout = lock_timeout;
     options.expiration = expiration;
+    options.max_write_batch_size = static_cast<size_t>(max_batch_bytes);
     c::TransactionBegin(locking, write, &options, made.get());
   } else {
     const rocksdb_optimistictransaction_options_t options;

@@ -65,6 +65,15 @@ class ManualCompactions {
   std::stop_source source_ ABSL_GUARDED_BY(mu_);
 };
 
+// What the transactions of a database with locks share.
+struct TransactionRegistry {
+  int64_t max_locks = 0;  // In each column family. Not positive: no limit.
+  Mutex mu;
+  std::set<std::string> names ABSL_GUARDED_BY(mu);  // Of uncommitted ones.
+  // The locked keys of each family. They are counted only if there is a limit.
+  std::map<uint32_t, std::atomic<int64_t>> locks ABSL_GUARDED_BY(mu);
+};
+
 }  // namespace lissom::rocksdb_c
 
 struct rocksdb_column_family_handle_t {
@@ -156,6 +165,8 @@ struct rocksdb_t {
 
 struct rocksdb_transactiondb_t final : rocksdb_t {
   absl::Duration transaction_lock_timeout;
+  const std::shared_ptr<lissom::rocksdb_c::TransactionRegistry> registry =
+      std::make_shared<lissom::rocksdb_c::TransactionRegistry>();
 };
 
 struct rocksdb_optimistictransactiondb_t final : rocksdb_t {};

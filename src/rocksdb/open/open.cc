@@ -286,11 +286,11 @@ rocksdb_t* OpenReader(OpenRequest request, bool needs_empty_log) {
 
 rocksdb_transactiondb_t* OpenWithLocks(
     const OpenRequest& request, const rocksdb_transactiondb_options_t& locks) {
-  if (locks.max_num_locks > 0) Refuse("a limit with max_num_locks");
   auto handle = std::make_unique<rocksdb_transactiondb_t>();
   handle->has_write_rules = true;
   handle->lock_timeout = TimeoutOf(locks.default_lock_timeout);
   handle->transaction_lock_timeout = TimeoutOf(locks.transaction_lock_timeout);
+  handle->registry->max_locks = locks.max_num_locks;
   return OpenDatabase(request, /*needs_empty_log=*/false, std::move(handle));
 }
 

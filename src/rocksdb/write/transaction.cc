@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/cleanup/cleanup.h"
 #include "lissom/clock.h"
 #include "src/rocksdb/read/iterator.h"
 #include "src/rocksdb/read/reads.h"
@@ -21,12 +22,17 @@ rocksdb_transaction_t* BeginTransaction(rocksdb_t& database,
                                         rocksdb_transaction_t* old) {
   auto* const handle = old != nullptr ? old : new rocksdb_transaction_t;
   handle->End();
+  handle->ReleaseName();
   handle->database = &database;
   handle->options = options;
   handle->options.read_latest = true;
   handle->write_options = write.ready;
   handle->snapshot.reset();
+  handle->registry.reset();
   handle->name.clear();
+  handle->max_batch_bytes = 0;
+  handle->needs_prepare = false;
+  handle->is_committed = false;
   handle->expires_at.reset();
   handle->mark = Mark();
   try {
@@ -36,6 +42,10 @@ rocksdb_transaction_t* BeginTransaction(rocksdb_t& database,
     handle->mark.SetToException();
   }
   return handle;
+}
+
+void CheckNotCommitted(const rocksdb_transaction_t& handle) {
+  if (handle.is_committed) Reject("Transaction has already been committed.");
 }
 
 void CheckNotExpired(const rocksdb_transaction_t& handle) {
@@ -59,10 +69,60 @@ absl::Status ApplyTo(Transaction& transaction, const ColumnFamily& family,
   }
 }
 
+std::atomic<int64_t>& LockCountOf(TransactionRegistry& registry,
+                                  uint32_t family) {
+  const MutexLock lock(registry.mu);
+  return registry.locks[family];
+}
+
+// Returns lock(), which locks the key, or throws if max_num_locks forbids that.
+// As in RocksDB, calls that run at the same time may exceed the limit together.
+template <typename Lock>
+absl::Status WithinLockLimit(rocksdb_transaction_t& handle,
+                             const ColumnFamily& family, std::string_view key,
+                             Lock lock) {
+  if (handle.registry == nullptr || handle.registry->max_locks <= 0) {
+    return lock();
+  }
+  std::atomic<int64_t>& count = LockCountOf(*handle.registry, family.id());
+  const auto added =
+      handle.counted.try_emplace({family.id(), std::string(key)}, &count);
+  if (!added.second) return lock();
+  absl::Cleanup forget = [&] { handle.counted.erase(added.first); };
+  if (count >= handle.registry->max_locks) {
+    throw Error(
+        "Operation aborted: Failed to acquire lock due to max_num_locks limit");
+  }
+  absl::Status status = lock();
+  if (status.ok() || absl::IsNotFound(status)) {
+    ++count;
+    std::move(forget).Cancel();
+  }
+  return status;
+}
+
+void CheckBatchLimit(const rocksdb_transaction_t& handle,
+                     const Record& record) {
+  if (handle.max_batch_bytes == 0) return;
+  constexpr size_t kMarkerBytes = 1;  // RocksDB's batch begins with a no-op.
+  Batch alone;
+  alone.Add(record);
+  const size_t added = alone.bytes().size() - Batch::kHeaderBytes;
+  if (handle.batch.bytes().size() + kMarkerBytes + added >
+      handle.max_batch_bytes) {
+    throw Error(
+        "Operation aborted: the batch has reached its max_bytes, which is the "
+        "transaction's max_write_batch_size");
+  }
+}
+
 void Change(rocksdb_transaction_t& handle, const ColumnFamily& family,
             Record record) {
   record.family = family.id();
-  Check(ApplyTo(handle.Current(), family, record));
+  Transaction& transaction = handle.Current();
+  CheckBatchLimit(handle, record);
+  Check(WithinLockLimit(handle, family, record.key,
+                        [&] { return ApplyTo(transaction, family, record); }));
   handle.batch.Add(record);
   handle.batch_version = handle.batch.version();
 }
@@ -113,8 +173,10 @@ bool ReadInTransaction(rocksdb_transaction_t& handle,
   Transaction& transaction = handle.Current();
   const ColumnFamily& family = handle.database->HandleOf(named);
   const absl::Status status = options.With([&](const ReadOptions& read) {
-    return for_update ? transaction.GetForUpdate(read, family, key, &value)
-                      : transaction.Get(read, family, key, &value);
+    if (!for_update) return transaction.Get(read, family, key, &value);
+    return WithinLockLimit(handle, family, key, [&] {
+      return transaction.GetForUpdate(read, family, key, &value);
+    });
   });
   handle.database->CheckRefusal();
   return FoundInGet(*handle.database, status, value);
@@ -131,7 +193,9 @@ void ReadManyInTransaction(rocksdb_transaction_t& handle,
       if (keys[i].size() > WriteBatch::kMaxKeyBytes) continue;
       const ColumnFamily& family =
           families.empty() ? handle.database->HandleOf(nullptr) : families[i];
-      Check(transaction.GetForUpdate({}, family, keys[i], only_lock));
+      Check(WithinLockLimit(handle, family, keys[i], [&] {
+        return transaction.GetForUpdate({}, family, keys[i], only_lock);
+      }));
     }
     transaction.MultiGet(options.Translate(), families, keys, values, statuses);
   };
@@ -157,9 +221,9 @@ rocksdb_transaction_t* TransactionBegin(
   rocksdb_transaction_t* const handle =
       BeginTransaction(*database, {.lock_timeout = timeout}, *write,
                        given->set_snapshot != 0, old);
-  if (given->max_write_batch_size != 0) {
-    handle->mark.SetToRefusal("a limit with max_write_batch_size");
-  }
+  handle->registry = database->registry;
+  handle->max_batch_bytes = given->max_write_batch_size;
+  handle->needs_prepare = given->skip_prepare == 0;
   if (given->expiration >= 0) {
     handle->expires_at =
         Clock::System()->Monotonic() + absl::Milliseconds(given->expiration);
@@ -179,7 +243,11 @@ rocksdb_transaction_t* OptimistictransactionBegin(
 
 void TransactionCommit(rocksdb_transaction_t* handle) {
   const WriteOptions& options = handle->write_options;
+  CheckNotCommitted(*handle);
   CheckNotExpired(*handle);
+  if (handle->needs_prepare) {
+    Reject("Txn not prepared: with skip_prepare off, it needs a prepare first");
+  }
   CheckSpaceFor(handle->batch, *handle->database);
   Check(handle->lasting_failure);
   const absl::Status status = handle->Current().CommitAndFree(options);
@@ -194,9 +262,14 @@ void TransactionCommit(rocksdb_transaction_t* handle) {
     Check(handle->database->db->SyncWal());
   }
   handle->End();
+  handle->ReleaseName();
+  handle->is_committed = handle->registry != nullptr;
 }
 
-void TransactionRollback(rocksdb_transaction_t* handle) { handle->End(); }
+void TransactionRollback(rocksdb_transaction_t* handle) {
+  CheckNotCommitted(*handle);
+  handle->End();
+}
 
 void TransactionSetSavepoint(rocksdb_transaction_t* handle) {
   Check(handle->Current().SetSavePoint());
@@ -212,7 +285,22 @@ void TransactionRollbackToSavepoint(rocksdb_transaction_t* handle) {
 }
 
 void TransactionSetName(rocksdb_transaction_t* handle, std::string_view name) {
-  handle->name = name;
+  constexpr size_t kMaxNameBytes = 512;
+  if (handle->registry == nullptr) {
+    Reject("Optimistic transactions cannot be named.");
+  }
+  CheckNotCommitted(*handle);
+  if (!handle->name.empty()) Reject("Transaction has already been named.");
+  if (name.empty() || name.size() > kMaxNameBytes) {
+    Reject("the name of a transaction must have 1 to 512 bytes");
+  }
+  std::string copy(name);
+  TransactionRegistry& registry = *handle->registry;
+  const MutexLock lock(registry.mu);
+  if (!registry.names.insert(copy).second) {
+    Reject("Transaction name must be unique.");
+  }
+  handle->name = std::move(copy);
 }
 
 char* TransactionGetName(rocksdb_transaction_t* handle, size_t* size) {
@@ -328,6 +416,11 @@ rocksdb_iterator_t* TransactionCreateIteratorCf(
 
 }  // namespace lissom::rocksdb_c
 
+rocksdb_transaction_t::~rocksdb_transaction_t() {
+  End();
+  ReleaseName();
+}
+
 lissom::Transaction& rocksdb_transaction_t::Current() {
   namespace c = lissom::rocksdb_c;
   mark.Check();
@@ -351,7 +444,16 @@ lissom::Transaction& rocksdb_transaction_t::Current() {
   return *current;
 }
 
+void rocksdb_transaction_t::ReleaseName() {
+  if (name.empty() || is_committed) return;
+  lissom::rocksdb_c::TransactionRegistry& its = *registry;
+  const lissom::MutexLock lock(its.mu);
+  its.names.erase(name);
+}
+
 void rocksdb_transaction_t::End() {
+  for (const auto& [key, count] : counted) --*count;
+  counted.clear();
   current.reset();
   lasting_failure = absl::OkStatus();
   batch.Clear();

@@ -17,30 +17,125 @@ using c_helpers::ErrorOf;
 using c_helpers::Owned;
 using c_helpers::Refuses;
 using c_helpers::ValueOf;
+using ::testing::HasSubstr;
 using ::testing::StartsWith;
 
 class CTransactions : public c_helpers::CFixture {};
 
-TEST_F(CTransactions, LimitsOnLocksAndOnTheSizeAreRejected) {
-  const auto locks = Owned(rocksdb_transactiondb_options_create(),
-                           rocksdb_transactiondb_options_destroy);
-  rocksdb_transactiondb_options_set_max_num_locks(locks.get(), 1);
-  EXPECT_THAT(
-      ErrorOf(rocksdb_transactiondb_open, options_, locks.get(), path_.c_str()),
-      Refuses("max_num_locks"));
-  rocksdb_transactiondb_options_set_max_num_locks(locks.get(), 0);
-  auto* const database =
-      rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(), nullptr);
-  db_ = rocksdb_transactiondb_get_base_db(database);
-  const auto how = Owned(rocksdb_transaction_options_create(),
-                         rocksdb_transaction_options_destroy);
-  rocksdb_transaction_options_set_max_write_batch_size(how.get(), 20);
-  const auto transaction =
-      Owned(rocksdb_transaction_begin(database, write_, how.get(), nullptr),
-            rocksdb_transaction_destroy);
-  EXPECT_THAT(
-      ErrorOf(rocksdb_transaction_put, transaction.get(), "k", 1, "v", 1),
-      Refuses("max_write_batch_size"));
+class CLockingTransactions : public c_helpers::CFixture {
+ protected:
+  ~CLockingTransactions() override {
+    rocksdb_transaction_options_destroy(how_);
+  }
+
+  void OpenWithLocks(int64_t max_locks = -1) {
+    const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                             rocksdb_transactiondb_options_destroy);
+    rocksdb_transactiondb_options_set_max_num_locks(locks.get(), max_locks);
+    rocksdb_transactiondb_options_set_transaction_lock_timeout(locks.get(), 0);
+    database_ = rocksdb_transactiondb_open(options_, locks.get(), path_.c_str(),
+                                           nullptr);
+    db_ = rocksdb_transactiondb_get_base_db(database_);
+  }
+  auto Begin() {
+    return Owned(rocksdb_transaction_begin(database_, write_, how_, nullptr),
+                 rocksdb_transaction_destroy);
+  }
+  static std::string PutIn(const auto& transaction, const std::string& key,
+                           const std::string& value = "v") {
+    return ErrorOf(rocksdb_transaction_put, transaction.get(), key.data(),
+                   key.size(), value.data(), value.size());
+  }
+  static std::string Commit(const auto& transaction) {
+    return ErrorOf(rocksdb_transaction_commit, transaction.get());
+  }
+  static std::string Name(const auto& transaction, const std::string& name) {
+    return ErrorOf(rocksdb_transaction_set_name, transaction.get(), name.data(),
+                   name.size());
+  }
+
+  rocksdb_transactiondb_t* database_ = nullptr;
+  rocksdb_transaction_options_t* const how_ =
+      rocksdb_transaction_options_create();
+};
+
+TEST_F(CLockingTransactions, ShareTheLimitOnLocksUntilTheyEnd) {
+  const auto is_over = HasSubstr("max_num_locks");
+  OpenWithLocks(2);
+  auto first = Begin();
+  const auto second = Begin();
+  EXPECT_EQ(PutIn(first, "a"), "");
+  EXPECT_EQ(PutIn(first, "a"), "");
+  EXPECT_THAT(PutIn(second, "a"), StartsWith("Operation timed out: "));
+  const auto lock = [&](const char* key) {
+    size_t size = 0;
+    return ErrorOf(rocksdb_transaction_get_for_update, second.get(), read_, key,
+                   1u, &size, 1);
+  };
+  EXPECT_EQ(lock("b"), "");
+  EXPECT_EQ(PutIn(second, "b"), "");
+  EXPECT_THAT(PutIn(first, "c"), is_over);
+  EXPECT_THAT(lock("c"), is_over);
+  EXPECT_EQ(Commit(first), "");
+  EXPECT_EQ(PutIn(second, "d"), "");
+  first = Begin();
+  EXPECT_THAT(PutIn(first, "e"), is_over);
+  EXPECT_EQ(ErrorOf(rocksdb_transaction_rollback, second.get()), "");
+  EXPECT_EQ(PutIn(first, "e"), "");
+  EXPECT_EQ(PutIn(first, "f"), "");
+  first.reset();
+  EXPECT_EQ(PutIn(second, "e"), "");
+  EXPECT_EQ(PutIn(second, "f"), "");
+  EXPECT_EQ(Commit(second), "");
+  EXPECT_EQ(Get("a") + Get("c") + Get("f"), "vabsentv");
+}
+
+TEST_F(CLockingTransactions, RejectOnlyTheChangesThatExceedTheirSize) {
+  OpenWithLocks();
+  rocksdb_transaction_options_set_max_write_batch_size(how_, 23);
+  const auto transaction = Begin();
+  EXPECT_EQ(PutIn(transaction, "a"), "");
+  EXPECT_THAT(PutIn(transaction, "b", "vv"), StartsWith("Operation aborted: "));
+  EXPECT_EQ(PutIn(transaction, "c"), "");
+  EXPECT_EQ(Commit(transaction), "");
+  EXPECT_EQ(Get("a") + Get("b") + Get("c"), "vabsentv");
+}
+
+TEST_F(CLockingTransactions, AreCommittedOnlyOnceAndNotWithoutTheirPrepare) {
+  OpenWithLocks();
+  const auto transaction = Begin();
+  EXPECT_EQ(Commit(transaction), "");
+  EXPECT_EQ(PutIn(transaction, "a"), "");
+  EXPECT_THAT(Commit(transaction), HasSubstr("already been committed"));
+  EXPECT_THAT(ErrorOf(rocksdb_transaction_rollback, transaction.get()),
+              HasSubstr("already been committed"));
+  rocksdb_transaction_begin(database_, write_, how_, transaction.get());
+  EXPECT_EQ(PutIn(transaction, "b"), "");
+  EXPECT_EQ(Commit(transaction), "");
+  rocksdb_transaction_options_set_skip_prepare(how_, 0);
+  rocksdb_transaction_begin(database_, write_, how_, transaction.get());
+  EXPECT_EQ(PutIn(transaction, "c"), "");
+  EXPECT_THAT(Commit(transaction), HasSubstr("not prepared"));
+  EXPECT_EQ(Get("a") + Get("b") + Get("c"), "absentvabsent");
+}
+
+TEST_F(CLockingTransactions, HaveUniqueNames) {
+  OpenWithLocks();
+  auto first = Begin();
+  auto second = Begin();
+  const auto third = Begin();
+  EXPECT_THAT(Name(first, ""), StartsWith("Invalid argument: "));
+  EXPECT_EQ(Name(first, "a"), "");
+  EXPECT_THAT(Name(first, "b"), HasSubstr("already been named"));
+  EXPECT_THAT(Name(second, "a"), HasSubstr("unique"));
+  EXPECT_EQ(Commit(first), "");
+  EXPECT_EQ(Name(second, "a"), "");
+  first.reset();
+  EXPECT_THAT(Name(third, "a"), HasSubstr("unique"));
+  second.reset();
+  EXPECT_EQ(Name(third, "a"), "");
+  rocksdb_transaction_begin(database_, write_, how_, third.get());
+  EXPECT_EQ(Name(third, "a"), "");
 }
 
 TEST_F(CTransactions, AnExpiredTransactionCannotBeCommitted) {
@@ -95,6 +190,7 @@ TEST_F(CTransactions, ThreadsCountInTransactionsBesidePlainWrites) {
                 "");
       EXPECT_EQ(ErrorOf(rocksdb_transaction_commit, t.get()), "");
       EXPECT_EQ(Put("other", more), "");
+      rocksdb_transaction_begin(database, write_, how.get(), t.get());
     }
   };
   std::vector<std::thread> threads(3);

@@ -23,7 +23,7 @@ final class Opening {
   private final List<ColumnFamilyHandle> handles;
   private Mode mode = Mode.WRITER;
   private long[] ttlSeconds = {}; // Empty unless it is a TtlDB.
-  private long[] lockTimeouts = {};
+  private long[] lockLimits = {};
 
   Opening(Options options, String path) {
     this(new DBOptions(options), path, onlyDefaultFamily(options), new ArrayList<>());
@@ -61,9 +61,9 @@ final class Opening {
     return this;
   }
 
-  Opening locks(long writeTimeoutMillis, long transactionTimeoutMillis) {
+  Opening locks(TransactionDBOptions how) {
     mode = Mode.LOCKS;
-    lockTimeouts = new long[] {writeTimeoutMillis, transactionTimeoutMillis};
+    lockLimits = new long[] {how.defaultLockTimeout, how.transactionLockTimeout, how.maxNumLocks};
     return this;
   }
 
@@ -110,7 +110,7 @@ final class Opening {
         ofFamilies[i] = call.own(NativeOptions.of(null, families.get(i).getOptions()));
       }
       long ofDatabase = call.own(NativeOptions.of(options, null));
-      return open(ofDatabase, path, names, ofFamilies, ttlSeconds, mode.ordinal(), lockTimeouts);
+      return open(ofDatabase, path, names, ofFamilies, ttlSeconds, mode.ordinal(), lockLimits);
     } catch (RocksDBException e) {
       protectSnapshotOfZeebe(e);
       throw e;

@@ -12,6 +12,9 @@ import org.rocksdb.KeyMayExist.KeyMayExistEnum;
 
 /** The reads of single keys of a database. Null stands for the default options. */
 final class Reads {
+  private static final Status OVER_LIMIT =
+      new Status(Status.Code.Aborted, Status.SubCode.None, "The values exceed valueSizeSoftLimit");
+
   private final NativeHandle db;
 
   Reads(NativeHandle db) {
@@ -76,6 +79,30 @@ final class Reads {
 
   List<byte[]> getAll(ReadOptions options, List<ColumnFamilyHandle> families, List<byte[]> keys)
       throws RocksDBException {
+    List<byte[]> values = readAll(options, families, keys);
+    if (countWithinLimit(options, values) < values.size()) {
+      throw new RocksDBException(OVER_LIMIT.getState(), OVER_LIMIT);
+    }
+    return values;
+  }
+
+  /** The value that exceeds valueSizeSoftLimit is the last one that counts as read. */
+  private static int countWithinLimit(ReadOptions options, List<byte[]> values) {
+    long left = options == null ? -1 : options.valueSizeSoftLimit;
+    if (left < 0) {
+      return values.size();
+    }
+    int count = 0;
+    while (count < values.size() && left >= 0) {
+      byte[] value = values.get(count++);
+      left -= value == null ? 0 : value.length;
+    }
+    return count;
+  }
+
+  private List<byte[]> readAll(
+      ReadOptions options, List<ColumnFamilyHandle> families, List<byte[]> keys)
+      throws RocksDBException {
     if (families.size() != keys.size()) {
       throw new IllegalArgumentException("Each key needs one column family");
     }
@@ -113,9 +140,15 @@ final class Reads {
     keys.forEach(key -> arrays.add(Call.copyOf(key)));
     List<ColumnFamilyHandle> families =
         given.size() == 1 ? Collections.nCopies(keys.size(), given.get(0)) : given;
-    List<byte[]> values = getAll(options, families, arrays);
+    List<byte[]> values = readAll(options, families, arrays);
+    int count = countWithinLimit(options, values);
     List<ByteBufferGetStatus> results = new ArrayList<>();
-    targets.forEach(target -> results.add(deliver(values.get(results.size()), target)));
+    for (ByteBuffer target : targets) {
+      results.add(
+          results.size() < count
+              ? deliver(values.get(results.size()), target)
+              : new ByteBufferGetStatus(OVER_LIMIT, 0, null));
+    }
     return results;
   }
 

@@ -50,9 +50,6 @@ public class Transaction extends RocksObject {
   final synchronized Transaction begin(RocksDB of, WriteOptions write, TransactionOptions options) {
     checkOpen();
     options.checkOpen();
-    if (options.maxWriteBatchSize != 0) {
-      throw Errors.unsupported("a limit with maxWriteBatchSize");
-    }
     Run next = new Run();
     next.write.copy(write);
     next.id = locking == null ? 0 : LAST_ID.incrementAndGet();
@@ -63,7 +60,12 @@ public class Transaction extends RocksObject {
         handle.close();
       }
       long address =
-          create(call.use(db.handle), Call.options(write), options.lockTimeout, options.expiration);
+          create(
+              call.use(db.handle),
+              Call.options(write),
+              options.lockTimeout,
+              options.expiration,
+              options.maxWriteBatchSize);
       run = next;
       handle = NativeHandle.of("transaction", address, it -> release(it, next), db.handle);
     }
@@ -383,7 +385,8 @@ public class Transaction extends RocksObject {
     }
   }
 
-  private static native long create(long db, long write, long lockTimeout, long expiration);
+  private static native long create(
+      long db, long write, long lockTimeout, long expiration, long maxBatchBytes);
 
   private static native void free(long it);
 

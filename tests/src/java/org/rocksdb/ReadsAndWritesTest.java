@@ -101,6 +101,20 @@ class ReadsAndWritesTest extends DatabaseFixture {
   }
 
   @Test
+  void multiGetsAbortTheKeysAfterTheLimitOnTheirSize() throws Exception {
+    put("key");
+    ReadOptions limited = new ReadOptions().setValueSizeSoftLimit(3);
+    assertEquals(2, db.multiGetAsList(limited, List.of(KEY, KEY)).size());
+    assertFails(Status.Code.Aborted, () -> db.multiGetAsList(limited, List.of(KEY, KEY, KEY)));
+    List<ByteBuffer> keys = List.of(direct(KEY), direct(KEY));
+    List<ByteBuffer> targets = List.of(direct(KEY), direct(KEY));
+    List<ByteBufferGetStatus> found =
+        db.multiGetByteBuffers(limited.setValueSizeSoftLimit(2), keys, targets);
+    assertEquals("key", text(found.get(0).value));
+    assertEquals(Status.Code.Aborted, found.get(1).status.getCode());
+  }
+
+  @Test
   void existenceIsToldWithAndWithoutTheValue() throws Exception {
     put("key");
     Holder<byte[]> holder = new Holder<>();

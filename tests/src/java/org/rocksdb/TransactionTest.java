@@ -21,6 +21,22 @@ import org.rocksdb.Status.Code;
 /** These tests also pass on RocksDB 11.8. */
 class TransactionTest extends TransactionFixture {
   @Test
+  void staysWithinTheLimitsOnLocksAndOnItsSize() throws Exception {
+    TransactionDBOptions locks = new TransactionDBOptions().setMaxNumLocks(1);
+    TransactionOptions how = new TransactionOptions().setMaxWriteBatchSize(28);
+    try (TransactionDB limited = TransactionDB.open(options, locks, path("limited"));
+        Transaction small = limited.beginTransaction(write, how)) {
+      small.put(A, A);
+      RocksDBException error = assertThrows(RocksDBException.class, () -> small.put(B, B));
+      assertEquals(Status.SubCode.LockLimit, error.getStatus().getSubCode());
+      assertFails(Code.Aborted, () -> small.put(A, new byte[7]));
+      small.put(A, new byte[6]);
+      small.commit();
+      assertEquals(6, limited.get(A).length);
+    }
+  }
+
+  @Test
   void showsItsChangesToOthersOnlyAfterTheCommit() throws Exception {
     put("a", "b");
     txn.merge(A, B);
