@@ -449,7 +449,10 @@ absl::Status BlockFetcher::FinishData(const TableReadOptions& options,
     flaw.newer = flaw.newer && options.verify_checksums;
     return Error(handle.offset, flaw);
   }
-  if (!keep) load.data->ForgoHeads();
+  if (!keep) {
+    load.data->ForgoHeads();
+    load.data->set_key(key);
+  }
   Ref<const DataBlock> result(std::move(load.data));
   if (keep) result = Downcast<DataBlock>(source_.cache->Insert(key, result));
   *block = std::move(result);

@@ -41,6 +41,17 @@ class IndexedTable : public TableReader {
   absl::Status CheckBlockAt(const Walk& walk) const;
   bool ReadEntry(const LookupKey& key, const DataBlock& block, uint32_t begun,
                  PointResult* result) const;
+  // Returns the block of `handle` if the caller has passed it in `result`
+  // (PointResult::holds_block), otherwise null.
+  Ref<const DataBlock> HeldBlock(const BlockHandle& handle,
+                                 const PointResult& result) const {
+    const auto* const held = static_cast<const DataBlock*>(result.pin.get());
+    if (!result.holds_block || held == nullptr ||
+        held->key() != DataKey(fetcher_.cache_key(), handle)) {
+      return nullptr;
+    }
+    return Ref<const DataBlock>(held);
+  }
 
  protected:
   explicit IndexedTable(BlockFetcher::Source&& source)

@@ -289,18 +289,24 @@ void ReadPartitions(std::span<PointRequest> requests, WalkSet which,
 void ReadDataBlocks(std::span<PointRequest> requests, WalkSet which,
                     const TableReadOptions& options) {
   BlockBatch<DataBlock> blocks(options);
-  ForEachRequest(
-      which, [&](size_t i) { blocks.Add(i, requests[i], *requests[i].block); });
-  blocks.ReadAll();
+  const auto search = [](PointRequest& request,
+                         const Ref<const DataBlock>& block) {
+    request.found = TableOf(request).ReadEntry(
+        *request.key, *block, block->BeginFind(*request.key), &request.result);
+    if (request.found) request.result.pin = block;
+  };
   ForEachRequest(which, [&](size_t i) {
     PointRequest& request = requests[i];
-    const Ref<const DataBlock>& block = blocks.block(i);
-    request.status = blocks.status(i);
-    request.found =
-        block && TableOf(request).ReadEntry(*request.key, *block,
-                                            block->BeginFind(*request.key),
-                                            &request.result);
-    if (request.found) request.result.pin = block;
+    const Ref<const DataBlock> held =
+        TableOf(request).HeldBlock(*request.block, request.result);
+    if (!held) return blocks.Add(i, request, *request.block);
+    search(request, held);
+    which &= ~(WalkSet{1} << i);
+  });
+  blocks.ReadAll();
+  ForEachRequest(which, [&](size_t i) {
+    requests[i].status = blocks.status(i);
+    if (blocks.block(i)) search(requests[i], blocks.block(i));
   });
 }
 

@@ -468,8 +468,9 @@ absl::StatusOr<bool> TableReaderImpl::Get(const LookupKey& key,
 absl::StatusOr<bool> TableReaderImpl::GetFromBlock(
     const BlockHandle& block, const LookupKey& key,
     const TableReadOptions& options, PointResult* result) const {
-  Ref<const DataBlock> loaded;
-  LISSOM_RETURN_IF_ERROR(fetcher_.LoadForKey(block, key, options, &loaded));
+  Ref<const DataBlock> loaded = HeldBlock(block, *result);
+  if (!loaded)
+    LISSOM_RETURN_IF_ERROR(fetcher_.LoadForKey(block, key, options, &loaded));
   if (!ReadEntry(key, *loaded, loaded->BeginFind(key), result)) return false;
   result->pin = std::move(loaded);
   return true;

@@ -115,6 +115,9 @@ struct PointResult {
   Ref<const RefCounted> pin = nullptr;
   // The key was not found, because the filter ruled it out.
   bool ruled_out = false;
+  // The caller sets this if `pin` is null or has a block in which it has found
+  // a newer version of the same key. That block is then not read again.
+  bool holds_block = false;
 };
 
 // The result of GetFirst for its tables.

@@ -127,7 +127,6 @@ class OperandSearch {
     run_.Add(result->operand_sequence, result->value);
     older->sequence = std::exchange(result->operand_sequence, 0) - 1;
     result->owner = nullptr;
-    result->pin.reset();
     return true;
   }
 
@@ -173,7 +172,7 @@ absl::Status MergedLookup(ReadView& view, const LookupKey& key,
   LookupKey older = key;
   absl::Status status;
   while (search.TakeOperand(result, &older)) {
-    status = PointLookup(view, older, options, result, ignore_range_deletes);
+    status = LookupOlder(view, older, options, result, ignore_range_deletes);
   }
   if (result->apart)
     status = BlobReader(*view, options, metrics).Resolve(view, result);

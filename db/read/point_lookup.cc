@@ -192,6 +192,8 @@ class Candidates {
                               const std::optional<BlockHandle>& block) {
     LISSOM_DCHECK(count_ == 0);
     PointResult entry;
+    entry.pin = result_->pin;  // See LookupOlder.
+    entry.holds_block = true;
     absl::StatusOr<bool> found =
         view_.OutsideEpoch([&]() -> absl::StatusOr<bool> {
           LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table.Pin(options_));
@@ -348,9 +350,11 @@ class TableQuestions {
   // searches, outside the epoch.
   [[gnu::noinline]] void ReadFiles(Searches missing) {
     for (LookupRequest& request : batch_) request.result.Pin();
-    for (PointRequest& read : reads()) {
-      if (read.found)
-        read.result.pin = Ref<const RefCounted>(read.result.owner);
+    for (size_t n = 0; n < count_; ++n) {
+      PointResult& entry = reads_[n].result;
+      entry.pin = reads_[n].found ? Ref<const RefCounted>(entry.owner)
+                                  : batch_[asked_[n]].result.pin;
+      entry.holds_block = true;
     }
     view_.OutsideEpoch([&] {
       Pins pins;
@@ -401,6 +405,14 @@ class TableQuestions {
   bool all_open_ = true;
 };
 
+// Has the lookup that `key` continues passed this table of level 0? The table
+// with its operand does not count, because it may have older versions, too.
+bool HasPassed(const LookupKey& key, const LookupResult& result,
+               const TableFile& table) {
+  return result.found_in > 0 ||
+         table.meta().smallest_sequence > key.sequence + 1;
+}
+
 template <Ranges kRanges>
 [[gnu::always_inline]] inline absl::Status LookupInTables(
     ReadView& read_view, const LookupKey& key, const TableReadOptions& options,
@@ -409,12 +421,18 @@ template <Ranges kRanges>
   const Version::Target target = version.TargetOf(key.user_key);
   Candidates<kRanges> candidates(read_view, key, options, result);
   const Version::Level& newest = version.level(0);
-  for (size_t i = 0; i < newest.size(); ++i) {
+  size_t i = 0;
+  uint32_t levels = ~1u;
+  if (kRanges != Ranges::kNone && result->found_in >= 0) [[unlikely]] {
+    while (i < newest.size() && HasPassed(key, *result, *newest[i])) ++i;
+    levels &= ~0u << result->found_in;
+  }
+  for (; i < newest.size(); ++i) {
     if (version.Covers(0, i, target) && candidates.Add(*newest[i], 0)) {
       return candidates.TakeStatus();
     }
   }
-  for (uint32_t left = version.used_levels() & ~1u; left != 0;
+  for (uint32_t left = version.used_levels() & levels; left != 0;
        left &= left - 1) {
     const int level = __builtin_ctz(left);
     const TableFile* const table = version.TableFor(level, target);
@@ -429,6 +447,12 @@ template <Ranges kRanges>
     ReadView& view, const LookupKey& key, const TableReadOptions& options,
     LookupResult* result) {
   return LookupInTables<Ranges::kApplied>(view, key, options, result);
+}
+
+[[gnu::noinline]] absl::Status LookupWithoutRangeDeletes(
+    ReadView& view, const LookupKey& key, const TableReadOptions& options,
+    LookupResult* result) {
+  return LookupInTables<Ranges::kIgnored>(view, key, options, result);
 }
 
 }  // namespace
@@ -456,7 +480,17 @@ absl::Status PointLookup(ReadView& read_view, const LookupKey& key,
       return TakeFrom(*memtable, entry, result);
     }
   }
-  return LookupInTables<Ranges::kIgnored>(view, key, options, result);
+  return LookupWithoutRangeDeletes(view, key, options, result);
+}
+
+absl::Status LookupOlder(ReadView& view, const LookupKey& key,
+                         const TableReadOptions& options, LookupResult* result,
+                         bool ignore_range_deletes) {
+  if (result->found_in < 0)
+    return PointLookup(view, key, options, result, ignore_range_deletes);
+  return (*view).version().has_range_deletes() && !ignore_range_deletes
+             ? LookupWithRangeDeletes(view, key, options, result)
+             : LookupWithoutRangeDeletes(view, key, options, result);
 }
 
 absl::Status TakeUnlessExpired(const ReadTime& time, LookupResult* result) {
@@ -486,12 +520,21 @@ BlobReference ReferenceOfResult(const LookupResult& result) {
 
 void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
                   const TableReadOptions& options, bool ignore_range_deletes,
-                  Requests which) {
+                  Requests older) {
   LISSOM_DCHECK(requests.size() <= TableReader::kMaxRequests);
   const View& view = *read_view;
   // Requests that have no answer yet.
   Requests open =
-      which & static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
+      older != 0 ? older
+                 : static_cast<Requests>((uint64_t{1} << requests.size()) - 1);
+  // Returns those of them that have not passed a table in an earlier lookup.
+  const auto open_unless = [&](auto has_passed) {
+    Requests left = open;
+    ForEachRequest(older, [&](size_t i) {
+      if (has_passed(requests[i])) left &= ~(Requests{1} << i);
+    });
+    return left;
+  };
   for (const Ref<const Memtable>& memtable : view.memtables()) {
     if (memtable->empty()) continue;
     // A range delete that comes after this look is too new for the requests.
@@ -507,7 +550,10 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
   TableQuestions questions(read_view, requests, options, ignore_range_deletes);
   const Version::Level& newest = version.level(0);
   for (size_t n = 0; n < newest.size() && open != 0; ++n) {
-    ForEachRequest(open, [&](size_t i) {
+    const Requests asking = open_unless([&](const LookupRequest& request) {
+      return HasPassed(request.key, request.result, *newest[n]);
+    });
+    ForEachRequest(asking, [&](size_t i) {
       if (version.Covers(0, n, targets[i])) questions.Add(*newest[n], i);
     });
     open &= ~questions.Ask(0);
@@ -516,7 +562,10 @@ void PointLookups(ReadView& read_view, std::span<LookupRequest> requests,
   // all requests are done together.
   for (int level = 1; level < Version::kLevels && open != 0; ++level) {
     if (version.level(level).empty()) continue;
-    ForEachRequest(open, [&](size_t i) {
+    const Requests asking = open_unless([&](const LookupRequest& request) {
+      return request.result.found_in > level;
+    });
+    ForEachRequest(asking, [&](size_t i) {
       const TableFile* const table = version.TableFor(level, targets[i]);
       if (table != nullptr) questions.Add(*table, i);
     });

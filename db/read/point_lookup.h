@@ -72,6 +72,13 @@ absl::Status PointLookupWithoutRangeDeletes(ReadView& view,
   return PointLookup(view, key, options, result);
 }
 
+// Continues the lookup that has found a merge operand in *result. The sequence
+// of `key` is the one before that of the operand. It begins at the table with
+// the operand, and does not read the block in result->pin again.
+absl::Status LookupOlder(ReadView& view, const LookupKey& key,
+                         const TableReadOptions& options, LookupResult* result,
+                         bool ignore_range_deletes);
+
 // Ends a lookup that has set result->expires, for a reader at `time`. Returns
 // kNotFound, or OK; then result->value is the user's value, unless `apart` is
 // set.
@@ -91,15 +98,15 @@ struct LookupRequest {
   absl::Status status = {};  // As returned by PointLookup.
 };
 
-// Does a PointLookup for each request in `which`, all in one View. This is much
-// faster than one lookup after the other, because the waits for memory and for
-// the disk overlap. The results of all requests stay valid if it leaves the
-// epoch.
+// Does a PointLookup for each request, all in one View. This is much faster
+// than one lookup after the other, because the waits for memory and for the
+// disk overlap. The results of all requests stay valid if it leaves the epoch.
+// If `older` has any requests, it does a LookupOlder for these instead.
 // Requires: at most TableReader::kMaxRequests requests.
 void PointLookups(ReadView& view, std::span<LookupRequest> requests,
                   const TableReadOptions& options,
                   bool ignore_range_deletes = false,
-                  TableReader::Requests which = ~TableReader::Requests{0});
+                  TableReader::Requests older = 0);
 
 }  // namespace lissom
 

@@ -5,6 +5,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <thread>
@@ -19,6 +20,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
+#include "util/os/forwarding_file_system.h"
 #include "util/random.h"
 
 namespace lissom::merge_chain_test {
@@ -127,6 +129,82 @@ class MergeChainTest : public testing::Test {
   std::unique_ptr<DB> db_;
   uint64_t value_ = 0;  // Of "k".
 };
+
+// Counts the reads of all files.
+class ReadCounter final : public ForwardingFileSystem {
+ public:
+  using ForwardingFileSystem::ForwardingFileSystem;
+
+  absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenForRead(
+      const std::string& path, const IoContext& context) override {
+    auto file = base().OpenForRead(path, context);
+    if (!file.ok()) return file;
+    return std::make_unique<File>(*std::move(file), reads_);
+  }
+  uint64_t reads() const { return reads_; }
+
+ private:
+  class File final : public ForwardingRandomAccessFile {
+   public:
+    File(std::unique_ptr<RandomAccessFile> file, uint64_t& reads)
+        : ForwardingRandomAccessFile(std::move(file)), reads_(reads) {}
+
+    absl::StatusOr<std::string_view> Read(
+        uint64_t offset, size_t size, char* scratch,
+        const IoContext& context) const override {
+      ++reads_;
+      return base().Read(offset, size, scratch, context);
+    }
+    void ReadBatch(std::span<ReadRequest> requests,
+                   const IoContext& context) const override {
+      reads_ += requests.size();
+      base().ReadBatch(requests, context);
+    }
+
+   private:
+    uint64_t& reads_;
+  };
+
+  uint64_t reads_ = 0;
+};
+
+TEST_F(MergeChainTest, ALookupReadsEachBlockOnce) {
+  options_.disable_auto_compactions = true;
+  Begin();
+  Compact();
+  const auto files = std::make_shared<ReadCounter>(options_.file_system);
+  options_.file_system = files;
+  Reopen();
+  constexpr uint64_t kNewerTables = 4;
+  for (size_t table = 0; table < kNewerTables; ++table) {
+    for (size_t operand = 0; operand <= table; ++operand) Merge(operand);
+    ASSERT_OK(db_->Flush());
+  }
+  // The range delete takes the lookups through their other code path.
+  for (const bool has_range_delete : {false, true}) {
+    if (has_range_delete) {
+      ASSERT_OK(db_->DeleteRange({}, "x", "y"));
+      ASSERT_OK(db_->Flush());
+    }
+    Reopen();
+    const ReadOptions uncached = {.fill_cache = false};
+    std::string value;
+    ASSERT_OK(db_->Get(uncached, "k", &value));  // This opens the tables.
+    uint64_t before = files->reads();
+    ASSERT_OK(db_->Get(uncached, "k", &value));
+    EXPECT_EQ(value, Bytes(value_));
+    EXPECT_EQ(files->reads() - before, kNewerTables + 1);
+
+    const std::string_view keys[] = {"k"};
+    PinnedValue values[1];
+    absl::Status statuses[1];
+    before = files->reads();
+    db_->MultiGet(uncached, keys, values, statuses);
+    ASSERT_OK(statuses[0]);
+    EXPECT_EQ(values[0].view(), Bytes(value_));
+    EXPECT_EQ(files->reads() - before, kNewerTables + 1);
+  }
+}
 
 TEST_F(MergeChainTest, MergesWithReadsBetweenThemTakeLinearWork) {
   for (const Read read : kReads) {

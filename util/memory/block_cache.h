@@ -118,6 +118,11 @@ class CachedBlock : public RefCounted {
                                                       : renewals_;
   }
 
+  // Says which block this is. The cache sets the key of a block that it takes.
+  // Requires for set_key: no other thread has the block, and no cache gets it.
+  const BlockKey& key() const { return key_; }
+  void set_key(const BlockKey& key) { key_ = key; }
+
   // Prefetches what a reader of the block needs next: the counter of its
   // references, and the data, which is usually in the lines after that one.
   // Nothing is read, so the block may have been destroyed.
