@@ -99,10 +99,8 @@ absl::Status NoteLoggedBatch(std::string_view batch, ManifestState& state) {
 
 class Repairer {
  public:
-  Repairer(const Options& options, const std::string& path, bool had_lock)
-      : job_(options, path),
-        lost_(*options.file_system, path),
-        had_lock_(had_lock) {}
+  Repairer(const Options& options, const std::string& path)
+      : job_(options, path), lost_(*options.file_system, path) {}
 
   absl::StatusOr<RepairReport> Run() {
     LISSOM_ASSIGN_OR_RETURN(const LostDirectory::Last last, lost_.Inspect());
@@ -142,18 +140,23 @@ class Repairer {
                                                  /*is_whole=*/true));
     // A manifest that was cut between two edits names files that are gone.
     if (!remains_.is_whole || known.is_torn || !found_.has_all_named) {
-      // The ingested tables have marks if a release that gives files an origin
-      // has opened the database for writing. A checkpoint has no LOCK.
-      bool has_marks = false;
       LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names, {},
                                                    /*is_whole=*/false));
+      bool has_origins = false;
       for (const FoundFile& file : found_.own) {
-        has_marks |= file.type == FileType::kIngestMark;
         if (!HasOrigin(file.id)) continue;
-        has_marks |= had_lock_;
+        has_origins = true;
         // The new id keeps this origin, because the blob files stay.
         if (!remains_.has_state) remains_.state.database_id = file.id;
       }
+      const auto has = [this](FileType type) {
+        return std::ranges::count(found_.own, type, &FoundFile::type) != 0;
+      };
+      // Releases that give origins to files also mark ingested tables, but only
+      // in a writable open that succeeds. That leaves LOG or the reserve.
+      const bool has_marks =
+          has(FileType::kIngestMark) ||
+          (has_origins && (has(FileType::kInfoLog) || has(FileType::kReserve)));
       LISSOM_ASSIGN_OR_RETURN(found_,
                               SortOutFiles(files, directory, names, known,
                                            /*is_whole=*/false, has_marks));
@@ -551,7 +554,6 @@ class Repairer {
   RepairJob job_;
   BlobSalvage blobs_{job_};
   LostDirectory lost_;
-  const bool had_lock_;  // The file LOCK existed before the repair.
   FoundFiles found_;
   NumberedFiles present_;  // Without the logs in flushed_logs_.
   std::vector<uint64_t> flushed_logs_;
@@ -583,8 +585,6 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<FileSystem> opened,
                           options.file_system->OpenDirectory(path));
   if (opened != nullptr) options.file_system = std::move(opened);
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo old_lock,
-                          options.file_system->GetFileInfo(LockFileName(path)));
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<FileLock> lock,
                           options.file_system->LockFile(LockFileName(path)));
   const GuardedDirectory guarded =
@@ -594,8 +594,7 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   if (const auto saved = ReadSavedOptions(*guarded.files, path); saved.ok()) {
     saved->AddUnlisted(options).IgnoreError();
   }
-  return Repairer(options, path, old_lock.type != FileInfo::Type::kAbsent)
-      .Run();
+  return Repairer(options, path).Run();
 }
 
 }  // namespace lissom

@@ -179,6 +179,7 @@ TEST_F(WaitingFiles, ARepairOfACheckpointNeedsNoMarks) {
   Must(db_->CreateCheckpoint({}, "/copy"));
   const db_on_disk::Content content = db_on_disk::ContentOf(*db_);
   RemoveManifest();
+  EXPECT_FALSE(DB::Open(options_, "/copy").ok());  // It leaves LOCK behind.
   Must(DB::Repair(options_, "/copy"));
   EXPECT_EQ(db_on_disk::ContentOf(*Must(DB::Open(options_, "/copy"))), content);
 }
