@@ -43,16 +43,6 @@ absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
   }
 }
 
-// Makes the last edit of the manifest say whether the files are held, and
-// which WALs are empty.
-absl::Status RecordEmptyLogs(const DbDeps& deps) {
-  LISSOM_RETURN_IF_ERROR(deps.writes.latched());
-  const DbState::Editing editing(deps.state, StallCause::kManifest);
-  absl::Status status = deps.versions.RecordEmptyLogs();
-  if (!status.ok()) deps.writes.Latch(status);
-  return status;
-}
-
 // Returns the state of the manifest. If files are held, it has only the WALs
 // that get no more records.
 absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
@@ -63,7 +53,7 @@ absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   const auto end_logs = [&]() -> absl::Status {
     if (writes.logs().FirstEmpty() > writes.log_number())
       LISSOM_RETURN_IF_ERROR(deps.sealer.SealMemtables({}, /*more=*/false));
-    LISSOM_RETURN_IF_ERROR(RecordEmptyLogs(deps));
+    LISSOM_RETURN_IF_ERROR(WriterOf(db)->RecordEmptyLogs());
     state = deps.versions.PinState().state;
     std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
       return log.number >= writes.log_number();
@@ -123,14 +113,11 @@ bool HoldFiles(DB& db) {
   FileHold* const hold = HoldOf(db);
   if (hold == nullptr) return false;
   hold->Begin();
-  const DbDeps& deps = WriterOf(db)->deps();
-  deps.sealer.NoteHold();
-  if (!deps.state.BeginFileWork()) return true;
+  DbImpl& writer = *WriterOf(db);
+  writer.deps().sealer.NoteHold();
   // The program may have flushed already, and copy no WAL. An error that lasts
   // fails the next write.
-  if (deps.writes.logs().FirstEmpty() <= deps.versions.min_log_number())
-    RecordEmptyLogs(deps).IgnoreError();
-  deps.state.EndFileWork();
+  if (writer.LogsAreEmpty()) writer.RecordEmptyLogs().IgnoreError();
   return true;
 }
 
@@ -141,7 +128,7 @@ void ReleaseFiles(DB& db, bool ends_all) {
   deps.hold->End(ends_all);
   if (!deps.state.BeginFileWork()) return;
   deps.cleaner.DeleteObsoleteFiles();  // The logs go, and puts may find space.
-  if (!HoldsFiles(db)) RecordEmptyLogs(deps).IgnoreError();
+  if (!HoldsFiles(db)) WriterOf(db)->RecordEmptyLogs().IgnoreError();
   deps.state.EndFileWork();
 }
 

@@ -79,10 +79,8 @@ DbImpl::DbImpl(OpenedDb parts)
   parts_.versions->RecordExpiredTimesOf([snapshots = snapshots_] {
     return snapshots->eras().current().Expired();
   });
-  parts_.versions->RecordEmptyLogsOf([this] {
-    const bool is_held = parts_.hold != nullptr && parts_.hold->is_held();
-    return is_held ? writes_->logs().FirstEmpty() : 0;
-  });
+  parts_.versions->RecordEmptyLogsOf(
+      [this] { return HoldsFiles() ? writes_->logs().FirstEmpty() : 0; });
   logs_.kept().Adopt(std::exchange(parts_.kept_logs, {}));
   reader_ = &families_.default_keyspace().reader();
   default_family()->operator_is_named.store(parts_.has_operands);
@@ -286,26 +284,54 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
   if (handle != nullptr) {
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
   }
-  // A program that holds the files may be about to copy them without the WALs.
-  return FlushFamilies(only.get(), options.wait,
-                       /*releases_logs=*/parts_.hold && parts_.hold->is_held());
+  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only.get()));
+  controller_.AwaitRoomToSeal(only.get());
+  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive(
+      [&] { return controller_.SealChanged(only.get()); }));
+  if (!options.wait) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(flushes_.WaitForFlush(only.get()));
+  if (!HoldsFiles()) return absl::OkStatus();
+  // The program may be about to copy the files without the WALs.
+  const auto has_no_memtables = [this] {
+    MutexLock lock(state_.mu());
+    return !families_.AnyKeyspace([](const Keyspace& its) LISSOM_DB_LOCKED {
+      return !its.active_is_empty() || !its.sealed().empty();
+    });
+  };
+  if (!LogsAreEmpty() && has_no_memtables())
+    LISSOM_RETURN_IF_ERROR(FlushAndReleaseLogs());
+  return LogsAreEmpty() ? RecordEmptyLogs() : absl::OkStatus();
 }
 
-absl::Status DbImpl::FlushFamilies(const Family* only, bool waits,
-                                   bool releases_logs) {
-  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only));
-  controller_.AwaitRoomToSeal(only);
-  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([&]() -> absl::Status {
-    if (!releases_logs || writes_->logs().is_empty() ||
-        !sealer_.ChangedKeyspaces().empty()) {
-      return controller_.SealChanged(only);
-    }
+absl::Status DbImpl::FlushAndReleaseLogs() {
+  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
+  controller_.AwaitRoomToSeal(nullptr);
+  LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([this]() -> absl::Status {
+    if (writes_->logs().is_empty() || !sealer_.ChangedKeyspaces().empty())
+      return controller_.SealChanged(nullptr);
     // No memtable needs these WALs, for example because its family was dropped.
-    only = nullptr;
     LISSOM_RETURN_IF_ERROR(writes_->latched());
     return sealer_.SealMemtables({}, /*more=*/false);
   }));
-  return waits ? flushes_.WaitForFlush(only) : absl::OkStatus();
+  return flushes_.WaitForFlush(nullptr);
+}
+
+bool DbImpl::HoldsFiles() const {
+  return parts_.hold != nullptr && parts_.hold->is_held();
+}
+
+bool DbImpl::LogsAreEmpty() const {
+  return writes_->logs().FirstEmpty() <= parts_.versions->min_log_number();
+}
+
+absl::Status DbImpl::RecordEmptyLogs() {
+  LISSOM_RETURN_IF_ERROR(writes_->latched());
+  if (!state_.BeginFileWork()) return ClosedError();
+  const absl::Cleanup end = [this] { state_.EndFileWork(); };
+  const DbState::Editing editing(state_, StallCause::kManifest);
+  absl::Status status = parts_.versions->RecordEmptyLogs();
+  if (!status.ok()) writes_->Latch(status);
+  return status;
 }
 
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
@@ -321,10 +347,8 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
     return absl::InvalidArgumentError("the range ends before it begins");
   }
   RangeCompaction call(deps_, *family, options, begin, end);
-  LISSOM_RETURN_IF_ERROR(
-      call.is_thorough()
-          ? FlushFamilies(nullptr, /*waits=*/true, /*releases_logs=*/true)
-          : Flush({}, &handle));
+  LISSOM_RETURN_IF_ERROR(call.is_thorough() ? FlushAndReleaseLogs()
+                                            : Flush({}, &handle));
   LISSOM_RETURN_IF_ERROR(call.Run());
   space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();

@@ -83,6 +83,11 @@ class DbImpl final : public DbCore,
   }
   // `deadline` is a time of Clock::Monotonic.
   absl::Status WaitForIdleUntil(absl::Duration deadline);
+  // Does no WAL that the manifest needs have a record?
+  bool LogsAreEmpty() const;
+  // Makes the last edit of the manifest say whether the files are held, and
+  // which WALs are empty. Latches a failure.
+  absl::Status RecordEmptyLogs();
   absl::Status CompactRange(const CompactRangeOptions& options,
                             const ColumnFamily& family,
                             std::optional<std::string_view> begin,
@@ -130,10 +135,9 @@ class DbImpl final : public DbCore,
   void Start();
   WritePathDeps WriteDeps();
   DbDeps SharedDeps();
-  // Flushes this column family, or all if it is null. `releases_logs`: if no
-  // memtable has changes, the WALs with records are replaced all the same.
-  absl::Status FlushFamilies(const Family* only, bool waits,
-                             bool releases_logs);
+  // Flushes all column families. No WAL with an earlier write is needed then.
+  absl::Status FlushAndReleaseLogs();
+  bool HoldsFiles() const;
 
   void FlushSoon() override { triggers_.FlushSoon(); }
 

@@ -88,7 +88,8 @@ class EditPrefix {
 absl::StatusOr<ManifestRemains> ReadManifestRemains(
     FileSystem& files, const std::string& directory,
     const std::vector<uint64_t>& manifests) {
-  ManifestRemains remains = {.damage = ReadManifest(files, directory).status()};
+  const absl::StatusOr<ManifestState> whole = ReadManifest(files, directory);
+  ManifestRemains remains = {.damage = whole.status()};
   const absl::StatusOr<uint64_t> current = ReadCurrent(files, directory);
   for (const absl::Status& status : {remains.damage, current.status()}) {
     if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
@@ -104,6 +105,9 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     if (!edits.has_state()) continue;
     edits.MoveTo(remains);
     remains.state.manifest_number = number;
+    // A copy of live files does not need its empty WALs.
+    if (whole.ok() && whole->manifest_number == number)
+      remains.state.logs = whole->logs;
     remains.state.is_torn = !read.ok();
     remains.is_whole = current.ok() ? remains.damage.ok() && number == *current
                                     : read.ok() && number == manifests.back();

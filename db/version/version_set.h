@@ -64,7 +64,7 @@ class VersionSet {
 
   // The manifest has the first and last keys of all tables that it has ever
   // listed. If one of these keys may be gone, this writes a new manifest; while
-  // Deps::keeps_manifest forbids that, a later edit does. It fails like Apply.
+  // RecordEmptyLogsOf forbids that, a later edit does. It fails like Apply.
   absl::Status ForgetRemovedKeys();
 
   // Call this before an edit that creates the family of `source`.

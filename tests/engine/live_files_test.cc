@@ -11,6 +11,7 @@
 #include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/repair.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
@@ -170,6 +171,29 @@ TEST_F(LiveFilesTest, AFlushReplacesALogThatNoMemtableNeeds) {
   ASSERT_OK(db_->DropColumnFamily(brief));
   ASSERT_OK(db_->Flush({}, db_->DefaultColumnFamily()));
   EXPECT_OK(GetWithoutLogs("before"));
+}
+
+TEST_F(LiveFilesTest, AFlushAfterResumeRecordsTheEmptyLog) {
+  files_->Arm({.op = FileOp::kSync});
+  ASSERT_FALSE(db_->Put({.sync = true}, "failed", "").ok());
+  files_->DisarmAll();
+  ASSERT_OK(db_->Resume());
+  ASSERT_OK(db_->Flush());
+  EXPECT_OK(GetWithoutLogs("before"));
+}
+
+TEST_F(LiveFilesTest, FlushesWithoutAWriteInBetweenShareOneLog) {
+  const uint64_t sequence = db_->LatestSequence();
+  for (int i = 0; i < 5; ++i) ASSERT_OK(db_->Flush({.wait = false}));
+  ASSERT_OK(db_->Flush());
+  EXPECT_EQ(db_->LatestSequence(), sequence);
+}
+
+TEST_F(LiveFilesTest, ACopyWithoutItsEmptyLogNeedsNoRepair) {
+  ASSERT_OK(db_->Flush());
+  const auto report = DB::Repair(OptionsOn(CopyWithout(".log")), "/db");
+  ASSERT_OK(report);
+  EXPECT_FALSE(report->repaired);
 }
 
 TEST_F(LiveFilesTest, AnyOtherMissingLogIsDataLoss) {

@@ -156,6 +156,8 @@ class ManifestDump {
       field("flushed sequence", *edit.flushed_sequence);
     }
     if (edit.last_sequence) field("last sequence", *edit.last_sequence);
+    if (edit.first_empty_log != 0)
+      field("first empty log", edit.first_empty_log);
     if (edit.expired_time != 0)
       field("expired up to", ShownTime(edit.expired_time));
     for (const ExpiryJump& jump : edit.expiry_jumps) {
