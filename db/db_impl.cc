@@ -71,8 +71,7 @@ DbImpl::DbImpl(OpenedDb parts)
                 {.options = parts_.options,
                  .versions = *parts_.versions,
                  .mu = state_.mu(),
-                 .reads = ReadsOf(parts_.source, parts_.options),
-                 .adapts_compactions = parts_.options.compact_when_idle},
+                 .reads = ReadsOf(parts_.source, parts_.options)},
                 std::move(parts_.memtable)),
       locks_(*parts_.options.executor, *parts_.options.clock) {
   snapshots_->eras().Follow(parts_.versions->expired_times());

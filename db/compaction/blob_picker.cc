@@ -83,7 +83,7 @@ bool IsBlobGarbageUrgent(const PlanSearch& search) {
          1.25 * AllowedDeadRatio(search);
 }
 
-MaybePlan CollectBlobGarbage(PlanSearch& search) {
+MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   const double allowed =
       std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));

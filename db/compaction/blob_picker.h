@@ -27,7 +27,7 @@ namespace lissom {
 // Returns a plan that is free and fits, if one is due. Files in quarantine are
 // left alone. Cost: constant if none is due; otherwise it looks at all blob
 // files and their uses.
-MaybePlan CollectBlobGarbage(PlanSearch& search);
+MaybePlan CollectBlobGarbage(const PlanSearch& search);
 
 // Have the dead bytes grown so far that their plans should come before those
 // that are due by size? Otherwise steady writes would leave them no turn.

@@ -27,12 +27,6 @@ void AddAll(const Claims& from, Claims& to) {
 
 }  // namespace
 
-CompactionScheduler::CompactionScheduler(const ColumnFamilyOptions& options,
-                                         bool adapts)
-    : options_(options) {
-  if (adapts) state_.patience.emplace();
-}
-
 // --- The next plan -----------------------------------------------------------
 
 MaybePlan CompactionScheduler::Next(const VersionPtr& version,
@@ -40,9 +34,9 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
   SettleRequests(version);
   RuleState state = state_;
   PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
-  MaybePlan plan = PickPlan(search, KindsOfRules(conditions));
+  auto [plan, too_large] = PickPlan(search, KindsOfRules(conditions));
   if (!plan.has_value()) {
-    if (search.too_large) NoteNoSpace(*search.too_large, version, conditions);
+    if (too_large.has_value()) NoteNoSpace(*too_large, version, conditions);
     return std::nullopt;
   }
   // A request may be waiting for the tables that a shortcut would take.
@@ -76,7 +70,7 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
   }
   ++last_id_;
   state_ = std::move(state);
-  return plan;
+  return std::move(plan);
 }
 
 bool CompactionScheduler::HasWork(const VersionPtr& version,
@@ -84,9 +78,9 @@ bool CompactionScheduler::HasWork(const VersionPtr& version,
   RuleState state = state_;
   PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
   const unsigned kinds = KindsOfRules(conditions);
-  if (waits_for_space_)
-    return PickPlan(search, kinds & kRemovalRules).has_value();
-  return PickPlan(search, kinds) || search.too_large || AnyUnsettled(version);
+  const auto [plan, too_large] =
+      PickPlan(search, waits_for_space_ ? kinds & kRemovalRules : kinds);
+  return plan || too_large || (!waits_for_space_ && AnyUnsettled(version));
 }
 
 bool CompactionScheduler::Splits(const VersionPtr& version,
@@ -248,8 +242,7 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   }
   if (status.ok()) {
     NoteSuccess(ended);
-    if (state_.patience.has_value())
-      state_.patience->NoteCompaction(plan, *version, options_);
+    state_.patience.NoteCompaction(plan, *version, options_);
     if (!ended.claims.measures) {
       for (const auto& table : plan.inputs)
         unfiltered_.erase(table->meta().number);

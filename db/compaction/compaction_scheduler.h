@@ -59,10 +59,9 @@ class CompactionScheduler {
   using VersionPtr = std::shared_ptr<const Version>;
   using Conditions = CompactionConditions;
 
-  // `options` must outlive the scheduler. `adapts`: it may postpone compactions
-  // (patience.h), and start others for the sake of reads.
-  explicit CompactionScheduler(const ColumnFamilyOptions& options,
-                               bool adapts = false);
+  // `options` must outlive the scheduler.
+  explicit CompactionScheduler(const ColumnFamilyOptions& options)
+      : options_(options) {}
 
   // Returns the most urgent plan that can run now, and marks it as running;
   // nullopt if there is none. `version` is the current version, here and below.
@@ -155,9 +154,7 @@ class CompactionScheduler {
 
   // For the throttle of writes. Work that may be postponed does not count.
   LevelTargets Targets(const Version& version) const {
-    return state_.patience.has_value()
-               ? state_.patience->Bounds(version, options_)
-               : ComputeLevelTargets(version, options_);
+    return state_.patience.Bounds(version, options_);
   }
   uint64_t PendingBytes(const Version& version) const {
     return CompactionDebt(version, Targets(version));

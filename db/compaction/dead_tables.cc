@@ -87,7 +87,7 @@ Version::Level RemovableIn(
 
 }  // namespace
 
-MaybePlan RemoveDeadTables(PlanSearch& search) {
+MaybePlan RemoveDeadTables(const PlanSearch& search) {
   using Reason = CompactionPlan::Reason;
   constexpr auto kRemove = CompactionPlan::Kind::kRemove;
   const Version& version = search.version();

@@ -32,7 +32,7 @@ namespace lissom {
 // Returns the plan that removes hidden or expired tables of one level; nullopt
 // if there are none that no running plan uses. It comes before all other plans,
 // because they would read these tables.
-MaybePlan RemoveDeadTables(PlanSearch& search);
+MaybePlan RemoveDeadTables(const PlanSearch& search);
 
 // May the plan remove its tables, as far as the tree says? Expired ones may be
 // removed at their last_expiry.

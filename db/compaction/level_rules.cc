@@ -145,7 +145,7 @@ std::vector<RankedTable> ByOverlap(const PlanSearch& search, int level) {
 }
 
 // Picks the first table in the order of ByOverlap that can leave the level now.
-MaybePlan PickLevel(PlanSearch& search, const DueLevel& due) {
+MaybePlan PickLevel(const PlanSearch& search, const DueLevel& due) {
   for (const RankedTable& each : ByOverlap(search, due.level)) {
     MaybePlan plan = search.ForTable(Reason::kLevelSize, due.level, each.table);
     if (!plan.has_value()) continue;
@@ -175,7 +175,8 @@ Version::Tables WorthMerging(Version::Tables run) {
 }
 
 // Returns the tables of the level on which reads have lost the most time.
-Version::Level SlowestTables(PlanSearch& search, const LevelSummary& level) {
+Version::Level SlowestTables(const PlanSearch& search,
+                             const LevelSummary& level) {
   // Readers change the times, so the sort needs copies of them.
   std::vector<std::pair<uint64_t, size_t>> times;
   for (size_t i = 0; i < level.tables.size(); ++i) {
@@ -193,23 +194,21 @@ Version::Level SlowestTables(PlanSearch& search, const LevelSummary& level) {
 
 }  // namespace
 
-MaybePlan CompactDueLevel(PlanSearch& search) {
-  const std::vector<DueLevel> levels = search.DueLevels();
-  for (const DueLevel& due : levels) {
+MaybePlan CompactDueLevel(const PlanSearch& search) {
+  for (const DueLevel& due : search.DueLevels()) {
     MaybePlan plan =
         due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
     if (!plan.has_value()) continue;  // In use, or in quarantine.
     plan->score = due.score;
     return plan;
   }
-  search.due_plan_waits = !levels.empty() && !search.claims().tables.empty();
   return std::nullopt;
 }
 
 // Waiting would not make a plan cheaper that rewrites little more than it
 // brings. A large level waits anyway, because every search would rank all its
 // tables. When it is due, its cheapest tables still go first.
-MaybePlan CompactCheapLevel(PlanSearch& search) {
+MaybePlan CompactCheapLevel(const PlanSearch& search) {
   if (!search.conditions.allows_postponing) return std::nullopt;
   const LevelTargets fixed =
       ComputeLevelTargets(search.version(), search.options());
@@ -230,10 +229,9 @@ MaybePlan CompactCheapLevel(PlanSearch& search) {
 
 // Tables go down when reads have lost as much time on them as their compaction
 // takes. Whatever the reads do next, that costs at most twice the minimum.
-MaybePlan MergeSlowRun(PlanSearch& search) {
-  if (!search.state.patience.has_value() || search.due_plan_waits ||
-      search.conditions.space.shortage > 0 ||
-      !OptionsAllowAdapting(search.options())) {
+MaybePlan MergeSlowRun(const PlanSearch& search) {
+  if (!search.options().adaptive_compaction ||
+      search.conditions.space.shortage > 0) {
     return std::nullopt;
   }
   for (int n = 0; n < kLastLevel; ++n) {
@@ -256,7 +254,7 @@ MaybePlan MergeSlowRun(PlanSearch& search) {
   return std::nullopt;
 }
 
-MaybePlan MergeStuckLevel0(PlanSearch& search) {
+MaybePlan MergeStuckLevel0(const PlanSearch& search) {
   if (!search.Level0IsStuck()) return std::nullopt;
   const MaybePlan plan = MergeLevel0(search, 2, UINT64_MAX);
   return plan.has_value() ? FitPlan(*plan, search.space) : std::nullopt;
@@ -264,7 +262,7 @@ MaybePlan MergeStuckLevel0(PlanSearch& search) {
 
 // At least four neighbours of a level below 0 become one table if together they
 // have at most a quarter of the target size of a table.
-MaybePlan MergeSmallTables(PlanSearch& search) {
+MaybePlan MergeSmallTables(const PlanSearch& search) {
   const uint64_t target =
       TargetWithin(search.options(), search.space.max_table_bytes);
   for (int n = kLastLevel; n > 0; --n) {

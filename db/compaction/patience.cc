@@ -2,26 +2,42 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <numeric>
 
 #include "db/compaction/plan_maker.h"
 
 namespace lissom {
 namespace {
 
-constexpr int kDefaultTrigger = 4;
-constexpr double kDefaultMultiplier = 10;
-constexpr float kMaxLevel0Tables = 16;
+constexpr int kMaxPostponed = 12;  // Tables of level 0.
 
 // A compaction filter, `ttl` and blob files all need compactions to remove
 // data. A low limit for pending bytes would turn postponed work into stalls.
 bool MayPostpone(const Version& version, const ColumnFamilyOptions& options) {
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
-  return version.TableBytes() >= kMinBytes && OptionsAllowAdapting(options) &&
+  return options.adaptive_compaction && !options.disable_auto_compactions &&
+         version.TableBytes() >= kMinBytes &&
          options.compaction_filter_factory == nullptr &&
          options.ttl <= absl::ZeroDuration() && version.blobs().empty() &&
          options.soft_pending_compaction_bytes_limit / 16 >=
              options.max_bytes_for_level_base;
 }
+
+// The tables of some levels above the last one. Any of their entries may have
+// replaced an entry of average size there, which is then garbage.
+struct UpperLevels {
+  UpperLevels(const Version& version, int first, int end) {
+    const LevelSummary& last = version.summary(kLastLevel);
+    for (int n = first; n < end; ++n) {
+      const LevelSummary& level = version.summary(n);
+      bytes += static_cast<double>(level.bytes);
+      garbage += static_cast<double>(std::max(
+          level.bytes, last.bytes / (last.entries + 1) * level.entries));
+    }
+  }
+  double bytes = 1;
+  double garbage = 1;
+};
 
 // Deletes free their space only below level 0, and a Get has to read the merge
 // operands of all tables.
@@ -53,52 +69,67 @@ void KeepLostTime(const CompactionPlan& plan, const Version& after) {
 
 }  // namespace
 
-bool OptionsAllowAdapting(const ColumnFamilyOptions& options) {
-  return options.level0_file_num_compaction_trigger == kDefaultTrigger &&
-         options.max_bytes_for_level_multiplier == kDefaultMultiplier;
-}
-
 int MaxPostponedTables(const ColumnFamilyOptions& options) {
   const int limit = Level0Limit(options);
   const int room = options.level0_stop_writes_trigger - limit;
-  return std::clamp(std::min(room * 3 / 4, limit * 4 / 5 - kDefaultTrigger), 0,
-                    static_cast<int>(kMaxLevel0Tables) - kDefaultTrigger);
+  const int trigger = options.level0_file_num_compaction_trigger;
+  return std::clamp(std::min(room * 3 / 4, limit * 4 / 5 - trigger), 0,
+                    kMaxPostponed);
 }
 
 LevelTargets Patience::Bounds(const Version& version,
                               const ColumnFamilyOptions& options) const {
-  if (!MayPostpone(version, options))
-    return ComputeLevelTargets(version, options);
+  const LevelTargets fixed = ComputeLevelTargets(version, options);
+  if (!MayPostpone(version, options)) return fixed;
+  const UpperLevels level0(version, 0, 1);
+  const UpperLevels middle(version, 1, kLastLevel);
+  const double live = std::max(
+      0.0, static_cast<double>(version.LevelBytes(kLastLevel)) + level0.bytes -
+               level0.garbage + middle.bytes - middle.garbage);
+  // Level 0 saves the most for its space. Each additional table there counts
+  // twice, because its compaction first copies it. With the rest, the middle
+  // levels may grow as from a multiplier of 10 to one of 5. Each of these bytes
+  // is about ten pending ones for a process that does not postpone, and that
+  // must not find more than its soft limit.
+  const auto soft =
+      static_cast<double>(options.soft_pending_compaction_bytes_limit);
+  const double for_middle =
+      std::clamp(live / 4 - 2.0 * kMaxPostponed * table_bytes_, 0.0,
+                 (1.0 / 4 - 1.0 / 9) * std::min(live, soft / 2));
+  const double share =
+      (std::accumulate(fixed.bytes.begin(), fixed.bytes.end() - 1, 1.0) +
+       for_middle * middle.bytes / middle.garbage) /
+      static_cast<double>(fixed.bytes.back());
   // A base level that is much larger than what level 0 brings costs more than
   // another level does.
   const auto base = static_cast<double>(options.max_bytes_for_level_base);
-  const double base_bytes =
-      std::clamp(2.5 * kMaxLevel0Tables * table_bytes_, base, 4 * base);
-  // Each postponed byte is about ten pending bytes for a process that does not
-  // postpone. It must not find more than half of its soft limit.
-  const auto soft =
-      static_cast<double>(options.soft_pending_compaction_bytes_limit);
-  const double more_share =
-      std::min(1 / kDefaultMultiplier,
-               soft / 20 / static_cast<double>(version.TableBytes()));
+  const double base_bytes = std::clamp(40.0 * table_bytes_, base, 4 * base);
   LevelTargets bounds = ComputeLevelTargets(
-      version, options, base_bytes, 1 / (1 / kDefaultMultiplier + more_share));
+      version, options, base_bytes,
+      std::min(options.max_bytes_for_level_multiplier, 1 + 1 / share));
+  const double trigger = fixed.level0_tables;
+  const auto tables = static_cast<double>(version.level(0).size());
   if (MayLevel0Wait(version.summary(0))) {
-    const int max_tables = kDefaultTrigger + MaxPostponedTables(options);
-    // When level 0 becomes due, its bytes are pending for all levels at once.
-    const double tables =
-        std::min({double{level0_tables_}, static_cast<double>(max_tables),
-                  soft / 40 / std::max(table_bytes_, 1.0F)});
-    bounds.level0_tables = std::max(kDefaultTrigger, static_cast<int>(tables));
+    // All tables that wait must fit, because fixed targets may just have
+    // emptied level 0. When it becomes due, its bytes are pending for all
+    // levels at once.
+    const double fitting =
+        (live / 4 - for_middle) / level0.garbage * std::max(tables, 1.0);
+    const double limit =
+        std::max(trigger, std::min({trigger + MaxPostponedTables(options),
+                                    1 + fitting, trigger + fitting / 2,
+                                    soft / 40 / std::max(table_bytes_, 1.0F)}));
+    bounds.level0_tables =
+        static_cast<int>(std::clamp<double>(level0_tables_, trigger, limit));
     // While deeper levels are due, level 0 grows, which makes its turn cheaper.
-    bounds.level0_tables_per_score = max_tables;
+    bounds.level0_tables_per_score = static_cast<int>(limit);
   }
   // The fixed targets may have left a level that these bounds do not need. It
   // is emptied before level 0 goes down, or all data would have to pass it.
   const auto first = static_cast<size_t>(bounds.base_level);
-  if (std::ssize(version.level(0)) >= kDefaultTrigger && first < kLastLevel &&
+  if (first < kLastLevel &&
       static_cast<double>(bounds.bytes[first + 1]) <= base_bytes) {
-    bounds.bytes[first] = 1;
+    bounds.bytes[first] = tables >= trigger ? 1 : fixed.bytes[first];
   }
   return bounds;
 }
@@ -116,9 +147,11 @@ void Patience::NoteCompaction(const CompactionPlan& plan, const Version& after,
   // once, but rises slowly, because a single fast compaction proves little.
   const float growth = (inputs + static_cast<float>(after.level(0).size())) /
                        std::min(inputs, level0_tables_);
+  const auto trigger =
+      static_cast<float>(options.level0_file_num_compaction_trigger);
   const auto room = static_cast<float>(Level0Limit(options) - 1);
   level0_tables_ = std::clamp(std::min(room / growth, level0_tables_ + 2),
-                              float{kDefaultTrigger}, kMaxLevel0Tables);
+                              trigger, trigger + kMaxPostponed);
 }
 
 }  // namespace lissom

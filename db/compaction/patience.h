@@ -4,7 +4,8 @@
 //
 // The longer level 0 waits, the more bytes it brings for each byte that it
 // rewrites. Smaller steps between the deeper levels save rewrites for the same
-// reason, but leave up to 25% of overwritten entries instead of 11%.
+// reason. Both keep overwritten entries on disk, so together they may take at
+// most 25% of the live data more than the fixed targets do.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_COMPACTION_PATIENCE_H_
@@ -14,10 +15,6 @@
 #include "db/compaction/level_targets.h"
 
 namespace lissom {
-
-// Does the policy adapt to the workload with these options? A user who changes
-// the trigger or the multiplier has chosen a shape.
-bool OptionsAllowAdapting(const ColumnFamilyOptions& options);
 
 // Returns how many tables level 0 may have in addition to those of the fixed
 // targets. They raise its slowdown trigger, but not its stop trigger, so they

@@ -12,13 +12,6 @@
 namespace lissom {
 namespace {
 
-// Reduces the plan to the disk space. nullopt: it is too large even so.
-MaybePlan FitOrSetAside(PlanSearch& search, CompactionPlan plan) {
-  if (MaybePlan fitting = FitPlan(plan, search.space)) return fitting;
-  if (!search.too_large.has_value()) search.too_large = std::move(plan);
-  return std::nullopt;
-}
-
 // Returns the next plan of a request. If that plan is not free, its tables are
 // reserved for the request. Otherwise other plans could use them again and
 // again.
@@ -33,68 +26,79 @@ MaybePlan FreePlanOfRequest(PlanSearch& search) {
   return std::nullopt;
 }
 
-MaybePlan CompactRequestedRange(PlanSearch& search) {
-  MaybePlan plan = FreePlanOfRequest(search);
-  if (!plan.has_value()) return std::nullopt;
-  // Even a single table is rewritten, because that moves the request on.
-  LimitSmallTables(search, *plan);
-  return FitOrSetAside(search, *std::move(plan));
-}
-
 // Otherwise steady writes would leave the rules for space no turn.
-MaybePlan FreeSpaceUrgently(PlanSearch& search) {
-  if (search.Level0IsLong()) return std::nullopt;
-  MaybePlan plan = search.space.shortage > 0 ? FreeSpace(search) : std::nullopt;
-  if (plan.has_value() || !IsBlobGarbageUrgent(search)) return plan;
-  return CollectBlobGarbage(search);
+bool SpaceComesFirst(const PlanSearch& search) {
+  return search.space.shortage > 0 && !search.Level0IsLong();
+}
+bool BlobsComeFirst(const PlanSearch& search) {
+  return IsBlobGarbageUrgent(search) && !search.Level0IsLong();
 }
 
-MaybePlan TryTooLargePlan(PlanSearch& search) {
-  if (!search.too_large.has_value()) return std::nullopt;
-  return TryPlan(*search.too_large, search.space);
+// While a due level waits for running plans, less urgent plans do not start,
+// because they could use the tables that it needs.
+bool NoLevelWaits(const PlanSearch& search) {
+  return search.claims().tables.empty() || search.DueLevels().empty();
 }
 
 constexpr struct {
-  MaybePlan (*pick)(PlanSearch&);
+  MaybePlan (*pick)(const PlanSearch&);
   RuleKinds kind;
+  bool (*applies)(const PlanSearch&) = nullptr;  // Null: always.
 } kCompactionRules[] = {
-    {RemoveDeadTables, kRemovalRules},  {CompactRequestedRange, kAwaitedRules},
-    {SplitHugeTable, kAwaitedRules},    {FreeSpaceUrgently, kOtherRules},
-    {FinishDivision, kDueRules},        {CompactSkippedTombstones, kDueRules},
+    {SplitHugeTable, kAwaitedRules},
+    {ReclaimGarbage, kOtherRules, SpaceComesFirst},
+    {CollectBlobGarbage, kOtherRules, BlobsComeFirst},
+    {FinishDivision, kDueRules},
+    {CompactSkippedTombstones, kDueRules},
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
-    {CompactCheapLevel, kDueRules},     {ReclaimMuchGarbage, kDueRules},
-    {CompactOldTable, kDueRules},       {MergeSmallTables, kDueRules},
-    {CollectBlobGarbage, kOtherRules},  {FreeSpace, kOtherRules},
-    {ReclaimOtherGarbage, kOtherRules}, {MergeSlowRun, kOtherRules},
-    {MergeStuckLevel0, kOtherRules},    {TryTooLargePlan, kAwaitedRules},
+    {CompactCheapLevel, kDueRules, NoLevelWaits},
+    {ReclaimGarbage, kDueRules, NoLevelWaits},
+    {MergeSmallTables, kDueRules, NoLevelWaits},
+    {CollectBlobGarbage, kOtherRules},
+    {MergeSlowRun, kOtherRules, NoLevelWaits},
+    {MergeStuckLevel0, kOtherRules},
     {MeasureRangeDeletes, kOtherRules},
 };
 
+// Reduces the plan to the disk space, unless its rule has given it a budget.
+MaybePlan Fitted(const PlanSearch& search, const MaybePlan& plan) {
+  if (!plan.has_value() || plan->budget != UINT64_MAX) return plan;
+  return FitPlan(*plan, search.space);
+}
+
 }  // namespace
 
-MaybePlan PickPlan(PlanSearch& search, unsigned kinds) {
-  if (search.conditions.interrupts) FreePlanOfRequest(search);  // To reserve.
-  bool is_past_due_rules = false;
-  for (const auto& [pick, kind] : kCompactionRules) {
-    if ((kinds & kind) == 0 || (kind == kDueRules && search.due_plan_waits)) {
+Choice PickPlan(PlanSearch& search, unsigned kinds) {
+  if ((kinds & kRemovalRules) != 0) {
+    if (MaybePlan removal = RemoveDeadTables(search)) return {removal};
+  }
+  MaybePlan too_large;
+  const bool is_awaited = (kinds & kAwaitedRules) != 0;
+  if (MaybePlan wanted = FreePlanOfRequest(search); wanted && is_awaited) {
+    // Even a single table is rewritten, because that moves the request on.
+    LimitSmallTables(search, *wanted);
+    if (MaybePlan plan = FitPlan(*wanted, search.space)) return {plan};
+    too_large = std::move(wanted);
+  }
+  for (const auto& [pick, kind, applies] : kCompactionRules) {
+    if ((kinds & kind) == 0 || (applies != nullptr && !applies(search)))
       continue;
-    }
-    // If a plan waits for space, the last rules free as much as they can.
-    if (kind == kDueRules) {
-      is_past_due_rules = true;
-    } else if (is_past_due_rules && search.too_large.has_value()) {
-      search.space.shortage = 1;
-    }
-    MaybePlan plan = pick(search);
-    if (plan.has_value() && kind == kDueRules) {
-      plan = FitOrSetAside(search, *std::move(plan));
-      search.due_plan_waits = !plan.has_value();
-    }
-    if (plan.has_value()) return plan;
+    MaybePlan wanted = pick(search);
+    if (MaybePlan plan = Fitted(search, wanted)) return {plan};
+    if (!wanted.has_value() || kind != kDueRules) continue;
+    // Later rules could take the tables or the space that this plan needs.
+    if (!too_large.has_value()) too_large = std::move(wanted);
+    break;
   }
   // A search that has left rules out cannot tell that space is lacking.
-  if ((kinds & kAwaitedRules) == 0) search.too_large.reset();
-  return std::nullopt;
+  if (!too_large.has_value() || !is_awaited) return {};
+  if ((kinds & kOtherRules) != 0) {
+    search.space.shortage = 1;  // So these rules free as much as they can.
+    for (auto* pick : {CollectBlobGarbage, ReclaimGarbage, MergeStuckLevel0}) {
+      if (MaybePlan plan = Fitted(search, pick(search))) return {plan};
+    }
+  }
+  return {TryPlan(*too_large, search.space), too_large};
 }
 
 PlanSearch::PlanSearch(std::shared_ptr<const Version> version,
@@ -103,9 +107,7 @@ PlanSearch::PlanSearch(std::shared_ptr<const Version> version,
                        RuleState& remembered)
     : PlanMaker(std::move(version), options, remembered.quarantined,
                 std::move(claims),
-                current.allows_postponing && remembered.patience.has_value()
-                    ? &*remembered.patience
-                    : nullptr),
+                current.allows_postponing ? &remembered.patience : nullptr),
       conditions(current),
       state(remembered),
       front_deletes(FrontDeletes(this->version())),

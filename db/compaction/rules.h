@@ -3,7 +3,7 @@
 // the list, and README.md has a summary.
 //
 // The rules use only the metadata of the tree, and no I/O or clock. The same
-// PlanSearch always gives the same plan.
+// PlanSearch always gives the same plan, and no rule depends on another one.
 //
 // Repeated compactions come to an end, because each plan takes a table to a
 // deeper level, leaves fewer tables, or removes the cause for which it was
@@ -75,7 +75,7 @@ struct RuleState {
   std::map<int, std::string> last_key;
   // For each level, the samples of a division whose range has yet to go down.
   std::map<int, std::vector<std::string>> divided = {};
-  std::optional<Patience> patience = {};  // nullopt: the policy never adapts.
+  Patience patience = {};
 };
 
 // One search for the next plan, with everything that a rule may look at. The
@@ -109,12 +109,6 @@ struct PlanSearch : PlanMaker {
   int running = 0;  // The plans of this column family.
   bool may_split = false;
   bool may_trim = false;
-
-  // The first requested or due plan that does not fit on the disk.
-  MaybePlan too_large;
-  // A due plan waits for space or for running plans. Less urgent plans of the
-  // kind kDue do not start, because they could use the tables that it needs.
-  bool due_plan_waits = false;
 };
 
 // The kinds of rules. They are bits, so that a search can be limited to some.
@@ -122,13 +116,18 @@ enum RuleKinds : unsigned {
   kRemovalRules = 1,  // Their plans need no disk space.
   kAwaitedRules = 2,  // A caller waits for their plans.
   kDueRules = 4,      // If their plan does not fit, the disk counts as full.
-  kOtherRules = 8,    // They offer only plans that fit.
+  kOtherRules = 8,    // If their plan does not fit, the search continues.
   kAllRules = 15,
 };
 
 // Returns the plan of the first rule of these kinds that has one. It fits on
-// the disk. If there is none, search.too_large says whether space is lacking.
-MaybePlan PickPlan(PlanSearch& search, unsigned kinds);
+// the disk. If there is none, `too_large` is the first requested or due plan
+// for which space is lacking.
+struct Choice {
+  MaybePlan plan = std::nullopt;
+  MaybePlan too_large = std::nullopt;
+};
+Choice PickPlan(PlanSearch& search, unsigned kinds);
 
 // When a plan may become due although the tree stays the same.
 struct PickAgain {
@@ -148,25 +147,20 @@ struct RankedTable {
   double rank = 0;
   int level = 0;
   TablePtr table;
-  CompactionPlan::Reason reason = CompactionPlan::Reason::kSpace;
-  bool goes_down = true;  // Otherwise it is rewritten in its level.
 };
 void SortByRank(std::vector<RankedTable>& tables);
 
 // The rules of level_rules.cc keep the tree in shape.
-MaybePlan CompactDueLevel(PlanSearch& search);
-MaybePlan CompactCheapLevel(PlanSearch& search);
-MaybePlan MergeSlowRun(PlanSearch& search);
-MaybePlan MergeStuckLevel0(PlanSearch& search);
-MaybePlan MergeSmallTables(PlanSearch& search);
+MaybePlan CompactDueLevel(const PlanSearch& search);
+MaybePlan CompactCheapLevel(const PlanSearch& search);
+MaybePlan MergeSlowRun(const PlanSearch& search);
+MaybePlan MergeStuckLevel0(const PlanSearch& search);
+MaybePlan MergeSmallTables(const PlanSearch& search);
 
 // The rules of space_rules.cc remove data that nobody needs any more.
-MaybePlan FreeSpace(PlanSearch& search);
-MaybePlan ReclaimMuchGarbage(PlanSearch& search);
-MaybePlan ReclaimOtherGarbage(PlanSearch& search);
-MaybePlan CompactOldTable(PlanSearch& search);
-MaybePlan SplitHugeTable(PlanSearch& search);
-MaybePlan MeasureRangeDeletes(PlanSearch& search);
+MaybePlan ReclaimGarbage(const PlanSearch& search);
+MaybePlan SplitHugeTable(const PlanSearch& search);
+MaybePlan MeasureRangeDeletes(const PlanSearch& search);
 
 // If the tables of level 0 overlap more than this many times their own bytes in
 // the output level, they are merged within level 0 instead.

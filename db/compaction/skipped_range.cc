@@ -148,7 +148,7 @@ Version::Tables MayHaveSkips(const Version& version, int level) {
                                      : version.summary(level).with_removable;
 }
 
-MaybePlan CompactSkippedTombstones(PlanSearch& search) {
+MaybePlan CompactSkippedTombstones(const PlanSearch& search) {
   const std::vector<DueLevel> due = search.DueLevels();
   const double min_score = due.empty() ? 1 : due.front().score;
   std::vector<RankedTable> found;
@@ -183,7 +183,7 @@ MaybePlan PlanForTombstones(const PlanSearch& search, int level,
   return plan;
 }
 
-MaybePlan FinishDivision(PlanSearch& search) {
+MaybePlan FinishDivision(const PlanSearch& search) {
   auto& divided = search.state.divided;
   for (auto at = divided.begin(); at != divided.end();) {
     MaybePlan plan = DownAfterDivision(search, at->first, at->second);

@@ -30,7 +30,7 @@ Version::Tables MayHaveSkips(const Version& version, int level);
 // Picks the table with the highest SkipScore, if that is at least as high as
 // the score of every due level. The table waits while a snapshot is older than
 // its newest entry, because then some tombstones would stay.
-MaybePlan CompactSkippedTombstones(PlanSearch& search);
+MaybePlan CompactSkippedTombstones(const PlanSearch& search);
 
 // Returns a free plan that removes tombstones of the table and has a SkipScore
 // of at least `min_score`. It is a division if that is much cheaper.
@@ -38,7 +38,7 @@ MaybePlan PlanForTombstones(const PlanSearch& search, int level,
                             const TablePtr& table, double min_score);
 
 // Picks the second plan of a division, and forgets those that need none.
-MaybePlan FinishDivision(PlanSearch& search);
+MaybePlan FinishDivision(const PlanSearch& search);
 
 // Notes what a successful plan has left in `after` for these rules.
 void NoteSkippedRanges(const CompactionPlan& plan, const Version& after,

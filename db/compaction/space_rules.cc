@@ -75,43 +75,6 @@ double ReclaimedPerByte(const PlanSearch& search, int level,
          hidden * ratio(1, written);
 }
 
-// Returns the tables for which judge(level, table, add) calls add(reason,
-// goes_down), those first that reclaim the most for each byte written. Of equal
-// ones the deepest comes first, because its expired values need no tombstones,
-// and then the oldest file. `tables` says which list of a level to judge.
-template <typename Judge>
-std::vector<RankedTable> ByGarbage(const PlanSearch& search,
-                                   Version::Level LevelSummary::*tables,
-                                   Judge judge) {
-  std::vector<RankedTable> ranked;
-  for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : search.version().summary(n).*tables) {
-      judge(n, table, [&](Reason reason, bool goes_down) {
-        if (!search.IsFree(*table)) return;
-        ranked.push_back({ReclaimedPerByte(search, n, table, goes_down), n,
-                          table, reason, goes_down});
-      });
-    }
-  }
-  std::ranges::stable_sort(ranked, {}, [](const RankedTable& each) {
-    return std::tuple(-each.rank, -each.level, each.table->meta().number);
-  });
-  return ranked;
-}
-
-// Returns the first plan for one of the tables that is free and that `fit`
-// accepts.
-MaybePlan FirstThatFits(const PlanSearch& search,
-                        const std::vector<RankedTable>& tables,
-                        decltype(FitPlan) fit) {
-  for (const auto& [rank, level, table, reason, goes_down] : tables) {
-    MaybePlan plan = search.ForTable(reason, level, table, goes_down);
-    if (plan.has_value()) plan = fit(*plan, search.space);
-    if (plan.has_value()) return plan;
-  }
-  return std::nullopt;
-}
-
 // Is a quarter of this table below level 0 tombstones? In the last level a
 // range delete hides only entries that a snapshot needed when the table was
 // written, so one is enough. Above it, most range deletes are small. If each of
@@ -125,13 +88,6 @@ bool HidesMuch(int level, const TableMetadata& table) {
          (level == kLastLevel && table.range_deletes > 0);
 }
 
-// Must such a table wait until no snapshot is older than its newest change?
-// Otherwise a compaction would not remove what it hides. Tombstones above the
-// last level need not wait, because they only go down.
-bool MustOutliveSnapshots(int level, const TableMetadata& table) {
-  return level == kLastLevel || table.range_deletes > 0;
-}
-
 // Are the tombstones of level 0 a quarter of all values of a tree that has at
 // least 16 MiB before compression?
 bool Level0DeletesMuch(const Version& version) {
@@ -143,40 +99,6 @@ bool Level0DeletesMuch(const Version& version) {
     bytes += std::max(level->bytes, level->raw_bytes) + level->blob_bytes;
   }
   return bytes >= kMinBytes && version.summary(0).tombstones >= values / 4;
-}
-
-// Was a quarter of the table, and at least 1 MiB, kept for snapshots?
-bool HasManyOldVersions(const TableMetadata& table) {
-  return table.old_version_bytes >=
-         std::max(uint64_t{1} << 20, UncompressedBytes(table) / 4);
-}
-
-// Returns why ReclaimOtherGarbage should compact the table, if it should.
-std::optional<Reason> OtherGarbageIn(const CompactionConditions& conditions,
-                                     int level, const TableMetadata& table) {
-  const bool all_see = conditions.AllSee(table);
-  // No snapshot sees the values that a compaction kept from its filter.
-  if (table.unfiltered_sequence > conditions.newest_snapshot)
-    return Reason::kFilter;
-  if (all_see && HasManyOldVersions(table)) return Reason::kSpace;
-  // While writes wait for space, one expired value, one version that was kept
-  // for a snapshot, or one tombstone is enough.
-  if (!conditions.space.writes_wait) return std::nullopt;
-  if (table.first_expiry != 0 &&
-      table.first_expiry <=
-          std::min(conditions.space.expired_by, conditions.expired_by)) {
-    return Reason::kExpiry;
-  }
-  if (table.old_version_bytes > 0 &&
-      (all_see ||
-       table.older_snapshots !=
-           SnapshotsBefore(table.largest_sequence, conditions.snapshots))) {
-    return Reason::kSpace;
-  }
-  if (table.Hides() > 0 && (all_see || level < kLastLevel)) {
-    return Reason::kTombstones;
-  }
-  return std::nullopt;
 }
 
 // Returns when a table of the level becomes older than `ttl`. A table without a
@@ -194,33 +116,141 @@ absl::Time OldFrom(const ColumnFamilyOptions& options, int level,
          absl::Seconds(1) + options.ttl;
 }
 
-// Adds the tables that are due for their age to `due`, unless that is null.
-// Returns when the next one will be due.
-absl::Time FindOldTables(const Version& version,
-                         const ColumnFamilyOptions& options,
-                         const CompactionConditions& conditions,
-                         std::vector<RankedTable>* due) {
-  const absl::Time now = conditions.wall;
-  absl::Time next = absl::InfiniteFuture();
-  for (int n = 0; n <= kLastLevel; ++n) {
-    const absl::Time first = OldFrom(options, n, version.summary(n).oldest);
-    if (first > now) {
-      next = std::min(next, first);
-      continue;
-    }
-    for (const auto& table : version.level(n)) {
-      const absl::Time old_from = OldFrom(options, n, &table->meta());
-      if (old_from > now) {
-        next = std::min(next, old_from);
-      } else if (n == kLastLevel && old_from > conditions.rewrites_until) {
-        // Nothing tells when rewrites_until is lifted, so look again soon.
-        next = std::min(next, now + absl::Seconds(1));
-      } else if (due != nullptr) {
-        due->push_back({absl::ToDoubleSeconds(now - old_from), n, table});
+// A reason to compact a table.
+struct Garbage {
+  enum Urgency {
+    kDue,       // The disk counts as full if the plan does not fit.
+    kOptional,  // The plan runs if it fits.
+    kIfCheap,   // It must also free enough for each byte that it writes.
+  };
+  int level = 0;
+  TablePtr table;
+  Reason reason = Reason::kSpace;
+  Urgency urgency = kDue;
+  double rank = 0;
+
+  // Otherwise the table is rewritten in its level.
+  bool GoesDown() const {
+    return reason == Reason::kTombstones || reason == Reason::kRangeDelete ||
+           reason == Reason::kAge || urgency == kIfCheap;
+  }
+};
+
+// Finds the garbage that is worth a compaction now, and the time or snapshot
+// that the other garbage waits for.
+struct GarbageSearch {
+  // With `takes_overwrites`, any table above the last level may be a candidate.
+  void Run(bool takes_overwrites) {
+    for (int n = 0; n <= kLastLevel; ++n) {
+      const LevelSummary& level = version.summary(n);
+      const bool is_cheap = takes_overwrites && n < kLastLevel;
+      for (const auto& table : level.with_removable) Judge(n, table);
+      if (!HasCome(OldFrom(options, n, level.oldest)) && !is_cheap) continue;
+      for (const auto& table : level.tables) {
+        if (is_cheap)
+          found.push_back({n, table, Reason::kSpace, Garbage::kIfCheap});
+        if (IsOld(n, table->meta())) found.push_back({n, table, Reason::kAge});
       }
     }
   }
-  return next;
+
+  void Judge(int level, const TablePtr& table) {
+    using enum Garbage::Urgency;
+    const TableMetadata& meta = table->meta();
+    const auto add = [&](Reason reason, Garbage::Urgency urgency) {
+      found.push_back({level, table, reason, urgency});
+    };
+    // A third of the table has expired for all readers. It gets a timer even
+    // then, because the clock may go back before its job begins.
+    if (const ExpiryTime due = ExpiryDueAt(meta); due != kNeverExpires) {
+      if (HasCome(FromExpiryTime(due))) LookAgainAfter(kSnapshotPoll);
+      if (due <= conditions.expired_by) add(Reason::kExpiry, kDue);
+    }
+    if (level < kLastLevel && table->hidden_bytes() > 0 && AllSee(meta))
+      add(Reason::kRangeDelete, kDue);
+    // Tombstones above the last level need not wait for snapshots, because they
+    // only go down.
+    const bool only_descends = level < kLastLevel && meta.range_deletes == 0;
+    if (HidesMuch(level, meta) && (only_descends || AllSee(meta)))
+      add(Reason::kTombstones, kDue);
+    if (level == 0 && meta.tombstones > 0 && Level0DeletesMuch(version))
+      add(Reason::kTombstones, kOptional);
+    // No snapshot sees the values that a compaction kept from its filter.
+    if (meta.unfiltered_sequence != 0) LookAgainAfter(kSnapshotPoll);
+    if (meta.unfiltered_sequence > conditions.newest_snapshot)
+      add(Reason::kFilter, kOptional);
+    // A quarter of the table, and at least 1 MiB, was kept for snapshots.
+    if (meta.old_version_bytes >=
+            std::max(uint64_t{1} << 20, UncompressedBytes(meta) / 4) &&
+        AllSee(meta)) {
+      add(Reason::kSpace, kOptional);
+    }
+    // While writes wait for space, one expired value, one version that was kept
+    // for a snapshot, or one tombstone is enough.
+    if (!conditions.space.writes_wait) return;
+    if (meta.first_expiry != 0 &&
+        meta.first_expiry <=
+            std::min(conditions.space.expired_by, conditions.expired_by)) {
+      add(Reason::kExpiry, kOptional);
+    } else if (meta.old_version_bytes > 0 &&
+               (conditions.AllSee(meta) ||
+                meta.older_snapshots !=
+                    SnapshotsBefore(meta.largest_sequence,
+                                    conditions.snapshots))) {
+      add(Reason::kSpace, kOptional);
+    } else if (meta.Hides() > 0 &&
+               (level < kLastLevel || conditions.AllSee(meta))) {
+      add(Reason::kTombstones, kOptional);
+    }
+  }
+
+  // A table whose entries are older than `ttl` goes down until they are in the
+  // last level. With a compaction filter it is rewritten there, too, and is
+  // then new.
+  bool IsOld(int level, const TableMetadata& table) {
+    const absl::Time old_from = OldFrom(options, level, &table);
+    if (!HasCome(old_from)) return false;
+    if (level < kLastLevel || old_from <= conditions.rewrites_until)
+      return true;
+    // Nothing tells when rewrites_until is lifted, so look again soon.
+    LookAgainAfter(absl::Seconds(1));
+    return false;
+  }
+
+  // If these two return false, they note what the garbage waits for.
+  bool AllSee(const TableMetadata& table) {
+    if (conditions.AllSee(table)) return true;
+    again.snapshot = std::min(again.snapshot, table.largest_sequence);
+    return false;
+  }
+  bool HasCome(absl::Time time) {
+    if (time > conditions.wall) again.time = std::min(again.time, time);
+    return time <= conditions.wall;
+  }
+  void LookAgainAfter(absl::Duration wait) {
+    again.time = std::min(again.time, conditions.wall + wait);
+  }
+
+  const Version& version;
+  const ColumnFamilyOptions& options;
+  const CompactionConditions& conditions;
+  std::vector<Garbage> found = {};
+  PickAgain again = {};
+};
+
+// Returns the plan if it is free. The range deletes of its inputs must hide at
+// least a quarter as many bytes as it reads, and those that wait at the front
+// of a journal start no compaction.
+MaybePlan PlanFor(const PlanSearch& search, const Garbage& garbage) {
+  const auto& [level, table, reason, urgency, rank] = garbage;
+  if (reason == Reason::kTombstones && urgency == Garbage::kDue)
+    return PlanForTombstones(search, level, table, 0);
+  MaybePlan plan = search.ForTable(reason, level, table, garbage.GoesDown());
+  if (!plan.has_value() || reason != Reason::kRangeDelete) return plan;
+  uint64_t hidden = 0;
+  for (const auto& each : plan->inputs) hidden += HiddenFromAll(search, *each);
+  if (search.Waits(table) || hidden < plan->input_bytes() / 4) plan.reset();
+  return plan;
 }
 
 // Of the tables and the free bytes. Puts leave a fifth free, so two tables of
@@ -231,92 +261,50 @@ uint64_t TenthOfSpace(const Version& version, const CompactionSpace& space) {
 
 }  // namespace
 
+// The table that reclaims the most for each byte written comes first. Of equal
+// ones the deepest comes first, because its expired values need no tombstones,
+// and then the oldest file. Tables that are only due for their age come last,
+// the oldest first.
+//
 // The shorter the disk space is, the less a plan has to free. After the last
 // such plan, all entries that may hide others are in the last level.
-MaybePlan FreeSpace(PlanSearch& search) {
+MaybePlan ReclaimGarbage(const PlanSearch& search) {
   const double shortage = search.space.shortage;
-  if (shortage <= 0 && !search.Level0IsStuck()) return std::nullopt;
   const double min_rank = std::max(0.5 * (1 - shortage), 0.001);
-  std::vector<RankedTable> tables = ByGarbage(
-      search, &LevelSummary::tables, [](int level, const TablePtr&, auto add) {
-        if (level < kLastLevel) add(Reason::kSpace, true);
-      });
-  std::erase_if(tables, [&](const auto& each) { return each.rank < min_rank; });
-  // Plans that are sure to fit come first. A due plan may still fit unless the
-  // shortage is complete.
-  MaybePlan plan = FirstThatFits(search, tables, FitPlan);
-  if (plan.has_value() || shortage < 1) return plan;
-  return FirstThatFits(search, tables, TryPlan);
-}
-
-// A table is rewritten if a third of it has expired for all readers. It goes
-// down if it HidesMuch, or if the range deletes of the inputs hide at least a
-// quarter as many bytes as the compaction reads. Range deletes that wait at the
-// front of a journal start no compaction.
-MaybePlan ReclaimMuchGarbage(PlanSearch& search) {
-  const auto judge = [&](int level, const TablePtr& table, auto add) {
-    const TableMetadata& meta = table->meta();
-    if (ExpiryDueAt(meta) <= search.conditions.expired_by) {
-      add(Reason::kExpiry, false);
-    }
-    if (level < kLastLevel && HiddenFromAll(search, *table) > 0 &&
-        !search.Waits(table)) {
-      add(Reason::kRangeDelete, true);
-    }
-    if (HidesMuch(level, meta) && (search.conditions.AllSee(meta) ||
-                                   !MustOutliveSnapshots(level, meta))) {
-      add(Reason::kTombstones, true);
-    }
-  };
-  for (const auto& [rank, level, table, reason, goes_down] :
-       ByGarbage(search, &LevelSummary::with_removable, judge)) {
-    MaybePlan plan = reason == Reason::kTombstones
-                         ? PlanForTombstones(search, level, table, 0)
-                         : search.ForTable(reason, level, table, goes_down);
+  GarbageSearch all = {search.version(), search.options(), search.conditions};
+  all.Run(/*takes_overwrites=*/shortage > 0 || search.Level0IsStuck());
+  for (Garbage& each : all.found) {
+    each.rank =
+        each.reason == Reason::kAge
+            ? -static_cast<double>(each.table->meta().creation_time)
+            : ReclaimedPerByte(search, each.level, each.table, each.GoesDown());
+  }
+  std::ranges::stable_sort(all.found, {}, [](const Garbage& each) {
+    return std::tuple(-each.rank, -each.level, each.table->meta().number);
+  });
+  MaybePlan hoped_for;
+  MaybePlan too_large;
+  for (const Garbage& each : all.found) {
+    const bool is_cheap = each.urgency == Garbage::kIfCheap;
+    if (is_cheap && each.rank < min_rank) continue;
+    const MaybePlan plan = PlanFor(search, each);
     if (!plan.has_value()) continue;
-    if (reason != Reason::kRangeDelete) return plan;
-    uint64_t hidden = 0;
-    for (const auto& each : plan->inputs)
-      hidden += HiddenFromAll(search, *each);
-    if (hidden >= plan->input_bytes() / 4) return plan;
+    if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
+    // Plans that are sure to fit come first. A due plan may still fit unless
+    // the shortage is complete.
+    if (is_cheap && shortage >= 1 && !hoped_for.has_value())
+      hoped_for = TryPlan(*plan, search.space);
+    if (each.urgency == Garbage::kDue && !too_large.has_value())
+      too_large = plan;
   }
-  return std::nullopt;
-}
-
-MaybePlan ReclaimOtherGarbage(PlanSearch& search) {
-  // Beside other plans it could take the tables that a due level needs next.
-  if (search.running > 0) return std::nullopt;
-  const bool level0_deletes_much = Level0DeletesMuch(search.version());
-  const auto judge = [&](int level, const TablePtr& table, auto add) {
-    const std::optional<Reason> reason =
-        level == 0 && level0_deletes_much && table->meta().tombstones > 0
-            ? Reason::kTombstones
-            : OtherGarbageIn(search.conditions, level, table->meta());
-    if (reason.has_value()) add(*reason, *reason == Reason::kTombstones);
-  };
-  return FirstThatFits(
-      search, ByGarbage(search, &LevelSummary::with_removable, judge), FitPlan);
-}
-
-// A table whose entries are older than `ttl` goes down until they are in the
-// last level. With a compaction filter it is rewritten there, too, and is then
-// new. The oldest table comes first.
-MaybePlan CompactOldTable(PlanSearch& search) {
-  std::vector<RankedTable> due;
-  FindOldTables(search.version(), search.options(), search.conditions, &due);
-  SortByRank(due);
-  for (const RankedTable& old : due) {
-    MaybePlan plan = search.ForTable(Reason::kAge, old.level, old.table);
-    if (plan.has_value()) return plan;
-  }
-  return std::nullopt;
+  return hoped_for.has_value() ? hoped_for : too_large;
 }
 
 // A table can be compacted only while as many bytes are free. So an ingested or
 // flushed table is split if it has more than a tenth of the space, unless it is
 // small beside the usual size. If that does not fit, an ingested table that is
 // about as large as the free space is trimmed (table_trim.h).
-MaybePlan SplitHugeTable(PlanSearch& search) {
+MaybePlan SplitHugeTable(const PlanSearch& search) {
   if (!search.may_split) return std::nullopt;
   const Version& version = search.version();
   const uint64_t free_bytes = search.conditions.space.max_budget;
@@ -357,10 +345,10 @@ MaybePlan SplitHugeTable(PlanSearch& search) {
 
 // The result may make the tables due. Tables of the last level need no
 // estimate, because one range delete makes them due.
-MaybePlan MeasureRangeDeletes(PlanSearch& search) {
+MaybePlan MeasureRangeDeletes(const PlanSearch& search) {
   // A compaction that becomes due meanwhile may have to wait for the plan.
   constexpr size_t kMaxTables = 16;
-  if (search.claims().measures || search.too_large) return std::nullopt;
+  if (search.claims().measures) return std::nullopt;
   for (int n = 0; n < kLastLevel; ++n) {
     Version::Level inputs;
     for (const auto& table : search.version().range_delete_tables(n)) {
@@ -386,31 +374,16 @@ PickAgain WhenToPickAgain(const Version& version,
                           const ColumnFamilyOptions& options,
                           const CompactionConditions& conditions) {
   if (options.disable_auto_compactions) return {};
-  const absl::Time now = conditions.wall;
-  PickAgain again = {
-      .snapshot = HiddenFrom(version, conditions.snapshots),
-      .time = FindOldTables(version, options, conditions, nullptr)};
+  GarbageSearch all = {version, options, conditions};
+  all.again.snapshot = HiddenFrom(version, conditions.snapshots);
+  all.Run(/*takes_overwrites=*/false);
   for (int n = 0; n <= kLastLevel; ++n) {
     for (const auto& table : MayHaveSkips(version, n)) {
       const TableMetadata& meta = table->meta();
-      if (!conditions.AllSee(meta) &&
-          ((MustOutliveSnapshots(n, meta) && HidesMuch(n, meta)) ||
-           SkipScore(*table, meta.entries) >= 1 || table->hidden_bytes() > 0 ||
-           HasManyOldVersions(meta))) {
-        again.snapshot = std::min(again.snapshot, meta.largest_sequence);
-      }
-      if (meta.unfiltered_sequence != 0) {
-        again.time = std::min(again.time, now + kSnapshotPoll);
-      }
-      // A table that is due gets a timer, too: the clock may go back before its
-      // job begins.
-      if (const ExpiryTime due = ExpiryDueAt(meta); due != kNeverExpires) {
-        const absl::Time at = FromExpiryTime(due);
-        again.time = std::min(again.time, at > now ? at : now + kSnapshotPoll);
-      }
+      if (SkipScore(*table, meta.entries) >= 1) all.AllSee(meta);
     }
   }
-  return again;
+  return all.again;
 }
 
 size_t SnapshotsBefore(SequenceNumber sequence,

@@ -55,8 +55,7 @@ std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
                        [this, id = family->id] {
                          deps_.mu.AssertHeld();
                          deps_.families.NoteReplacedView(id);
-                       },
-                   .adapts_compactions = deps_.options.compact_when_idle},
+                       }},
       nullptr));
   return family;
 }

@@ -18,7 +18,7 @@ Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
       active_(std::move(memtable)),
       current_options_(deps.options),
       write_buffer_size_(*deps.options.write_buffer_size),
-      compactions_(current_options_, deps.adapts_compactions),
+      compactions_(current_options_),
       reader_(std::move(deps.reads)) {
   MutexLock lock(mu_);
   // The previous process may have postponed more than this one does at first.

@@ -53,7 +53,6 @@ struct KeyspaceDeps {
   // Called with the mutex held before a View is replaced, which the owner must
   // reclaim later. May be null.
   std::function<void()> before_new_view = nullptr;
-  bool adapts_compactions = false;  // See CompactionScheduler.
 };
 
 class Keyspace {

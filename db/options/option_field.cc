@@ -280,6 +280,7 @@ std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
        &o.hard_pending_compaction_bytes_limit, kTunable},
       {"ttl", &o.ttl, kTunable},
       {"min_blob_size", &o.min_blob_size, kTunable},
+      {"adaptive_compaction", &o.adaptive_compaction, kTunable},
       {"disable_auto_compactions", &o.disable_auto_compactions, kTunable}};
 }
 

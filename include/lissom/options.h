@@ -335,11 +335,9 @@ struct DBOptions {
   bool allow_fallocate = true;
 
   // After a minute without writes, run flushes and compactions to reclaim the
-  // space of overwritten values. This also lets compactions adapt to the
-  // workload: they wait longer while nothing reads, and run early when reads
-  // lose time. Set this to false if you upload every new
-  // SSTable, as with incremental checkpoints. This option is not saved with the
-  // database.
+  // space of overwritten values. If you upload every new SSTable, as with
+  // incremental checkpoints, set this and adaptive_compaction to false. This
+  // option is not saved with the database.
   bool compact_when_idle = true;
 
   // Start writing the WAL to the device whenever it has grown by this many
@@ -408,12 +406,11 @@ struct ColumnFamilyOptions {
   // to 1 PiB. The actual targets are derived from the size of the last level.
   uint64_t max_bytes_for_level_base = uint64_t{256} << 20;
   // The ratio between the target sizes of consecutive levels, 2 to 100.
-  // Another value than the default turns adaptive compaction off.
+  // With adaptive_compaction, the ratio may be smaller.
   double max_bytes_for_level_multiplier = 10;
 
   // The number of level-0 tables at which a compaction starts, 1 to 1000.
-  // With the default, the compaction may wait for up to 16 tables while nothing
-  // reads (docs/compaction.md). Another value turns adaptive compaction off.
+  // With adaptive_compaction, it may wait for up to 12 more tables.
   int level0_file_num_compaction_trigger = 4;
   // The number of level-0 tables at which writes are slowed down, 1 to 10000.
   int level0_slowdown_writes_trigger = 20;
@@ -483,6 +480,13 @@ struct ColumnFamilyOptions {
   // values or 1 MiB for each table. readahead_size applies only to tables, not
   // to blob files.
   size_t min_blob_size = 0;
+
+  // Let compactions adapt to the workload (docs/compaction.md). They are
+  // postponed while nothing reads, which saves writes and takes additional disk
+  // space of up to 25% of the live data. They run early when reads lose time.
+  // If this is false, compactions follow the fixed targets that the level-0
+  // trigger and the level sizes set.
+  bool adaptive_compaction = true;
 };
 
 struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {

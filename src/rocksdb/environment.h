@@ -13,6 +13,8 @@ inline constexpr const char* kVersionVariable = "LISSOM_ROCKSDB_VERSION";
 inline constexpr const char* kRemovalVariable =
     "LISSOM_ROCKSDB_ALLOW_REMOVED_DIRECTORY";
 inline constexpr const char* kIdleVariable = "LISSOM_ROCKSDB_COMPACT_WHEN_IDLE";
+inline constexpr const char* kAdaptiveVariable =
+    "LISSOM_ROCKSDB_ADAPTIVE_COMPACTION";
 inline constexpr const char* kPackVariable = "LISSOM_ROCKSDB_PACK_VALUES";
 inline constexpr const char* kMapWalVariable = "LISSOM_ROCKSDB_MAP_WAL";
 

@@ -45,7 +45,7 @@ class World {
     options_.file_system = std::move(files);
     options_.clock = clock_;
     options_.executor = executor_;
-    options_.compact_when_idle = adapts;
+    options_.adaptive_compaction = adapts;
     options_.compression = {Compression::None()};
     options_.write_buffer_size = options_.target_file_size_base = 128 * kKiB;
     options_.max_bytes_for_level_base = 512 * kKiB;
@@ -232,7 +232,9 @@ TEST(AdaptiveCompaction, WaitForIdleMergesTheTableOfAPendingFlushToo) {
   World world(TestSeed());
   for (int i = 0; i < 8; ++i) {  // The executor runs jobs in a random order.
     world.FillLevel0(6);
-    world.Overwrite(50);
+    do {
+      world.Overwrite(50);
+    } while (world.Level0() < 6);
     ASSERT_OK(world.db().Flush({.wait = false}));
     ASSERT_OK(world.db().WaitForIdle());
     EXPECT_EQ(world.Level0(), 0u);
@@ -337,13 +339,35 @@ TEST(AdaptiveCompaction, SeeksLeaveOneSortedRunAndThenCauseNoMoreWrites) {
   EXPECT_EQ(world.Written(), written);
 }
 
-TEST(AdaptiveCompaction, WithoutCompactWhenIdleReadsRewriteNothing) {
+TEST(AdaptiveCompaction, WithFixedTargetsReadsRewriteNothing) {
   World world(TestSeed(), /*adapts=*/false);
   world.Overwrite(8000);
   ASSERT_GT(world.Runs(), 1u);
   const uint64_t written = world.Written();
   world.Seek(100'000);
   EXPECT_EQ(world.Written(), written);
+}
+
+TEST(AdaptiveCompaction, SetOptionsTurnsItOffAndTheChoiceIsSaved) {
+  World world(TestSeed());
+  world.FillLevel0();
+  ASSERT_OK(world.db().SetOptions({{"adaptive_compaction", "false"}}));
+  world.RunJobs();
+  EXPECT_TRUE(world.IsWithinFixedTargets());
+  world.options().use_saved_options = true;
+  world.Reopen();
+  EXPECT_FALSE(world.db().GetOptions()->adaptive_compaction);
+}
+
+TEST(AdaptiveCompaction, OtherOptionsLeaveItOn) {
+  World world(TestSeed());
+  world.options().compact_when_idle = false;
+  world.options().level0_file_num_compaction_trigger = 3;
+  world.options().max_bytes_for_level_multiplier = 8;
+  world.Reopen();
+  world.FillLevel0();
+  world.Idle(70);
+  EXPECT_GE(world.Level0(), 10u);
 }
 
 TEST(AdaptiveCompaction, AMinuteWithoutWritesEndsThePostponement) {
@@ -487,7 +511,7 @@ TEST(AdaptiveCompaction, ACrashLosesNeitherDataNorPostponedWork) {
   ASSERT_GE(images.size(), 3u);
   for (const auto& image : images) {
     world.options().file_system = image;
-    world.options().compact_when_idle = !world.options().compact_when_idle;
+    world.options().adaptive_compaction = !world.options().adaptive_compaction;
     world.Reopen();
     EXPECT_OK(world.db().Delete({.no_slowdown = true}, "0"));
     EXPECT_OK(world.db().WaitForIdle());
@@ -508,8 +532,8 @@ class ManyPostponingFamilies : public testing::Test {
     options.compression = {Compression::None()};
     db_ = OpenDb(options);
     const auto writer = SstFileWriter::Create(options, "/large").value();
-    for (int i = 10; i < 27; ++i)
-      ASSERT_OK(writer->Put(absl::StrCat("z", i), std::string(kMiB, 'v')));
+    for (int i = 1000; i < 5500; ++i)
+      ASSERT_OK(writer->Put(absl::StrCat("z", i), std::string(4000, 'v')));
     ASSERT_OK(writer->Finish());
     for (int i = 0; i < 100; ++i) {
       families_.push_back(

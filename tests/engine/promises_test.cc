@@ -74,7 +74,7 @@ TEST(Promises, AdaptiveCompactionChangesNoAnswer) {
     const Outcome adaptive = RandomProgram(plan).Run();
     if (HasFailure()) return;
     SCOPED_TRACE("with fixed targets");
-    plan.adjust = [](Options& options) { options.compact_when_idle = false; };
+    plan.adjust = [](Options& options) { options.adaptive_compaction = false; };
     const Outcome fixed = RandomProgram(plan).Run();
     EXPECT_EQ(adaptive.bytes_put, fixed.bytes_put);
     EXPECT_EQ(adaptive.hash_of_answers, fixed.hash_of_answers);

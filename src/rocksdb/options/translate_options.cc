@@ -148,6 +148,15 @@ void TranslateCompactions(const rocksdb_options_t& given,
       given.max_bytes_for_level_base, 16 * kKiB, kGiB * kMiB);
   options.max_bytes_for_level_multiplier =
       std::clamp(given.max_bytes_for_level_multiplier, 2., 100.);
+  // A program that chooses the shape of its tree gets it, as in RocksDB. One
+  // whose tables must stay while it is idle does not want reads to replace
+  // them.
+  options.adaptive_compaction = IsVariableOn(
+      kAdaptiveVariable, given.level0_file_num_compaction_trigger ==
+                                 kDefaults.level0_file_num_compaction_trigger &&
+                             given.max_bytes_for_level_multiplier ==
+                                 kDefaults.max_bytes_for_level_multiplier &&
+                             IsVariableOn(kIdleVariable, /*by_default=*/true));
   options.ttl = AgeForCompaction(given);
   options.disable_auto_compactions = given.disable_auto_compactions != 0;
 }

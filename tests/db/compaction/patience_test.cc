@@ -15,16 +15,21 @@ namespace lissom::patience_test {
 namespace {
 
 constexpr uint64_t kMiB = uint64_t{1} << 20;
-constexpr char kLevels[] = "L5: 2[a-z]:9M\nL6: 1[a-z]:90M";
+
+// Returns levels 5 and 6, with ten entries in each MiB.
+std::string Levels(int level5, int level6 = 300) {
+  return absl::StrCat("L5: 2[a-z]@500001-", 500'000 + 10 * level5, ":", level5,
+                      "M\nL6: 1[a-z]@1-", 10 * level6, ":", level6, "M");
+}
 
 // Level 0 has tables of 1 MiB. `suffix` changes each of them (shape.h).
 std::shared_ptr<const Version> Tree(int level0,
-                                    std::string_view levels = kLevels,
+                                    const std::string& levels = Levels(30),
                                     std::string_view suffix = "") {
   std::string shape = "L0:";
   for (int i = level0; i > 0; --i)
-    absl::StrAppend(&shape, " ", 10 + i, "[a-z]", std::string(suffix));
-  return testing::ParseShape(absl::StrCat(shape, "\n", std::string(levels)));
+    absl::StrAppend(&shape, " ", 100'000 + i, "[a-z]", std::string(suffix));
+  return testing::ParseShape(absl::StrCat(shape, "\n", levels));
 }
 
 class PatienceTest : public testing::Test, protected RuleWorld {
@@ -32,21 +37,19 @@ class PatienceTest : public testing::Test, protected RuleWorld {
   PatienceTest() {
     options.compression = {Compression::None()};
     options.filter_policy = FilterPolicy::None();
-    options.max_bytes_for_level_base = 20 * kMiB;
+    options.max_bytes_for_level_base = 70 * kMiB;
     conditions.allows_postponing = true;
-    state.patience.emplace();
   }
 
   // Returns "L0 -> L5 (level0-count)" and so on, or "nothing".
   std::string Pick(const std::shared_ptr<const Version>& tree) {
-    const MaybePlan plan = Ask(
-        [](PlanSearch& search) { return PickPlan(search, kAllRules); }, tree);
+    const MaybePlan plan = PickOf(kAllRules, tree);
     if (!plan.has_value()) return "nothing";
     return absl::StrCat("L", plan->start_level, " -> L", plan->output_level,
                         " (", std::string(ReasonName(plan->reason)), ")");
   }
   LevelTargets Bounds(const std::shared_ptr<const Version>& tree) {
-    return state.patience.value_or(Patience()).Bounds(*tree, options);
+    return state.patience.Bounds(*tree, options);
   }
   // Level 0 is compacted when it is due, and more tables arrive meanwhile.
   int LimitAfter(double arrivals_per_input) {
@@ -54,10 +57,8 @@ class PatienceTest : public testing::Test, protected RuleWorld {
     CompactionPlan plan;
     plan.output_level = 5;
     plan.inputs = Tree(limit)->level(0);
-    if (state.patience.has_value()) {
-      state.patience->NoteCompaction(
-          plan, *Tree(static_cast<int>(arrivals_per_input * limit)), options);
-    }
+    state.patience.NoteCompaction(
+        plan, *Tree(static_cast<int>(arrivals_per_input * limit)), options);
     return Bounds(Tree(0)).level0_tables;
   }
   static void Charge(const Version& tree, int level, uint64_t time) {
@@ -70,31 +71,29 @@ class PatienceTest : public testing::Test, protected RuleWorld {
 TEST_F(PatienceTest, Level0AndDeeperLevelsWaitForTheirBounds) {
   EXPECT_EQ(Pick(Tree(11)), "nothing");
   EXPECT_EQ(Pick(Tree(12)), "L0 -> L5 (level0-count)");
-  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:17M\nL6: 1[a-z]:90M")), "nothing");
-  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:19M\nL6: 1[a-z]:90M")),
-            "L5 -> L6 (level-size)");
+  EXPECT_EQ(Pick(Tree(0, Levels(56))), "nothing");
+  EXPECT_EQ(Pick(Tree(0, Levels(62))), "L5 -> L6 (level-size)");
 }
 
 TEST_F(PatienceTest, PostponedWorkIsDueWhenPostponingEnds) {
   conditions.allows_postponing = false;
   EXPECT_EQ(Pick(Tree(4)), "L0 -> L5 (level0-count)");
-  EXPECT_EQ(Pick(Tree(0, "L5: 2[a-z]:17M\nL6: 1[a-z]:90M")),
-            "L5 -> L6 (level-size)");
+  EXPECT_EQ(Pick(Tree(0, Levels(56))), "L5 -> L6 (level-size)");
 }
 
 TEST_F(PatienceTest, DeeperLevelsGoFirstUntilLevel0IsUrgent) {
-  constexpr char kDue[] = "L5: 2[a-z]:24M\nL6: 1[a-z]:90M";
-  EXPECT_EQ(Pick(Tree(19, kDue)), "L5 -> L6 (level-size)");
-  EXPECT_EQ(Pick(Tree(20, kDue)), "L0 -> L5 (level0-count)");
+  const std::string due = Levels(80);
+  EXPECT_EQ(Pick(Tree(19, due)), "L5 -> L6 (level-size)");
+  EXPECT_EQ(Pick(Tree(20, due)), "L0 -> L5 (level0-count)");
 }
 
 TEST_F(PatienceTest, Level0GoesFirstBeforeItReachesLowTriggers) {
-  constexpr char kDue[] = "L5: 2[a-z]:19M\nL6: 1[a-z]:90M";
+  const std::string due = Levels(62);
   options.level0_slowdown_writes_trigger = 10;
-  EXPECT_EQ(Pick(Tree(9, kDue)), "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(9, due)), "L0 -> L5 (level0-count)");
   options.level0_slowdown_writes_trigger = 20;
   options.level0_stop_writes_trigger = 12;
-  EXPECT_EQ(Pick(Tree(11, kDue)), "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(11, due)), "L0 -> L5 (level0-count)");
 }
 
 TEST_F(PatienceTest, PostponedTablesLeaveRoomBelowTheStopTrigger) {
@@ -105,16 +104,15 @@ TEST_F(PatienceTest, PostponedTablesLeaveRoomBelowTheStopTrigger) {
 }
 
 TEST_F(PatienceTest, ALevelThatIsNotNeededIsEmptiedWhenWritesContinue) {
-  const std::string levels = absl::StrCat("L4: 3[a-z]\n", kLevels);
+  const std::string levels = "L4: 60000[a-z]\n" + Levels(30);
   EXPECT_EQ(Pick(Tree(3, levels)), "nothing");
   EXPECT_EQ(Pick(Tree(4, levels)), "L4 -> L5 (level-size)");
 }
 
 TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
-  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:1M\nL6: 1[a-z]:90M")),
-            "L0 -> L5 (level0-count)");
-  EXPECT_EQ(Pick(Tree(4, "L5: 2[a-z]:2M\nL6: 1[a-z]:90M")), "nothing");
-  EXPECT_EQ(Pick(Tree(0, "L5: 2[n-z]:17M\nL6: 1[a-m]:90M")),
+  EXPECT_EQ(Pick(Tree(4, Levels(1))), "L0 -> L5 (level0-count)");
+  EXPECT_EQ(Pick(Tree(4, Levels(2))), "nothing");
+  EXPECT_EQ(Pick(Tree(0, "L5: 2[n-z]:17M\nL6: 1[a-m]@1-50:90M")),
             "L5 -> L6 (level-size)");
   EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]:11M")), "L0 -> L6 (level0-count)")
       << "the column family is small";
@@ -139,7 +137,7 @@ TEST_F(PatienceTest, ASearchDoesNotRankALargeLevelThatIsPostponed) {
       absl::StrAppend(&shape, "\nL", level, ":");
       for (int i = 100'000; i < 100'000 + tables; ++i) {
         absl::StrAppend(&shape, " ", (7 - level) * 100'000 + i, "[", i, "a-", i,
-                        "z]:", level == 5 ? "150K" : "1M");
+                        "z]", level == 5 ? "@9-9:150K" : "@1-7:1M");
       }
     }
     options.max_bytes_for_level_base = static_cast<uint64_t>(tables) * kMiB / 4;
@@ -156,13 +154,13 @@ TEST_F(PatienceTest, ASearchDoesNotRankALargeLevelThatIsPostponed) {
 TEST_F(PatienceTest, DeletesAndMergeOperandsDoNotWaitInLevel0) {
   const LevelTargets plain = Bounds(Tree(4));
   for (const char* const suffix : {"!3", "*1", "+1"}) {
-    const LevelTargets bounds = Bounds(Tree(4, kLevels, suffix));
+    const LevelTargets bounds = Bounds(Tree(4, Levels(30), suffix));
     EXPECT_EQ(bounds.level0_tables, 4) << suffix;
     EXPECT_EQ(bounds.bytes, plain.bytes) << "the other levels still wait";
   }
 }
 
-TEST_F(PatienceTest, OptionsThatChooseAShapeAreObeyed) {
+TEST_F(PatienceTest, OnlyOptionsThatConflictWithPostponingEndIt) {
   const ColumnFamilyOptions defaults = options;
   const auto tree = Tree(0);
   const auto is_fixed = [&] {
@@ -172,8 +170,12 @@ TEST_F(PatienceTest, OptionsThatChooseAShapeAreObeyed) {
   };
   EXPECT_FALSE(is_fixed());
   options.level0_file_num_compaction_trigger = 5;
-  EXPECT_TRUE(is_fixed());
+  EXPECT_FALSE(is_fixed());
   options.max_bytes_for_level_multiplier = 8;
+  EXPECT_FALSE(is_fixed());
+  options.adaptive_compaction = false;
+  EXPECT_TRUE(is_fixed());
+  options.disable_auto_compactions = true;
   EXPECT_TRUE(is_fixed());
   options.ttl = absl::Hours(1);
   EXPECT_TRUE(is_fixed());
@@ -185,6 +187,34 @@ TEST_F(PatienceTest, OptionsThatChooseAShapeAreObeyed) {
   options = defaults;
   options.level0_slowdown_writes_trigger = 10;
   EXPECT_EQ(Bounds(tree).level0_tables, 8);
+}
+
+TEST_F(PatienceTest, TheBoundsAddAtMostAQuarterOfTheLiveData) {
+  for (const double multiplier : {2, 10, 50}) {
+    options.max_bytes_for_level_multiplier = multiplier;
+    for (int live = 16; live < 20'000; live += live / 3) {
+      LimitAfter(0);
+      const auto tree =
+          Tree(4, absl::StrCat("L6: 1[a-z]@1-", 10 * live, ":", live, "M"));
+      const LevelTargets fixed = ComputeLevelTargets(*tree, options);
+      const LevelTargets bounds = Bounds(tree);
+      double more = 2 * (bounds.level0_tables - fixed.level0_tables);
+      for (size_t n = 1; n < kLastLevel; ++n) {
+        more += (static_cast<double>(bounds.bytes[n]) -
+                 static_cast<double>(fixed.bytes[n])) /
+                kMiB;
+      }
+      EXPECT_LE(more, live / 4.0 + 0.01) << live << " MiB, " << multiplier;
+    }
+  }
+}
+
+TEST_F(PatienceTest, SmallEntriesCountWithTheSizeOfThoseThatTheyMayReplace) {
+  EXPECT_EQ(Bounds(Tree(4, Levels(30), ":1K")).level0_tables, 12);
+  EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]@1-100:60M", ":1K")),
+            "L0 -> L0 (level0-count)");
+  EXPECT_EQ(Pick(Tree(0, "L5: 200[a-z]@2000-3999:40M\nL6: 1[a-z]@1-1999:300M")),
+            "L5 -> L6 (level-size)");
 }
 
 TEST_F(PatienceTest, Level0WaitsOnlyAsLongAsThatCausesNoSlowdown) {
@@ -218,7 +248,7 @@ TEST_F(PatienceTest, PostponedWorkStaysBelowTheSoftLimitInATreeOfAnySize) {
 
 TEST_F(PatienceTest, ARunIsMergedWhenReadsHaveLostAsMuchAsThatCosts) {
   const auto tree = Tree(0);
-  const uint64_t cost = TimeOfMerging(20, 99 * kMiB);
+  const uint64_t cost = TimeOfMerging(3300, 330 * kMiB);
   Charge(*tree, 5, cost - 1);
   EXPECT_EQ(Pick(tree), "nothing");
   Charge(*tree, 5, 1);
@@ -226,7 +256,7 @@ TEST_F(PatienceTest, ARunIsMergedWhenReadsHaveLostAsMuchAsThatCosts) {
   conditions.space.shortage = 0.1;
   EXPECT_NE(Pick(tree), "L5 -> L6 (reads)");
   conditions.space.shortage = 0;
-  options.level0_file_num_compaction_trigger = 100;
+  options.adaptive_compaction = false;
   EXPECT_EQ(Pick(tree), "nothing");
 }
 
@@ -265,12 +295,12 @@ TEST_F(PatienceTest, ARunKeepsItsLostTimeWhenReadsMergeAnotherRunIntoIt) {
 
 TEST_F(PatienceTest, TheTablesOfLevel0ShareTheCostOfTheirCompaction) {
   const auto tree = Tree(5);
-  const uint64_t cost = TimeOfMerging(60, 14 * kMiB);
+  const uint64_t cost = TimeOfMerging(350, 35 * kMiB);
   Charge(*tree, 0, cost / 6);
   EXPECT_EQ(Pick(tree), "nothing");
   Charge(*tree, 0, cost / 6);
   EXPECT_EQ(Pick(tree), "L0 -> L5 (reads)");
-  state.patience.reset();
+  options.adaptive_compaction = false;
   EXPECT_EQ(Pick(tree), "L0 -> L5 (level0-count)");
 }
 

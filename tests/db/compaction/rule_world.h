@@ -12,15 +12,18 @@ namespace lissom {
 
 struct RuleWorld {
   // Returns the plan of one rule.
-  MaybePlan Ask(MaybePlan (*rule)(PlanSearch&),
+  MaybePlan Ask(MaybePlan (*rule)(const PlanSearch&),
                 std::shared_ptr<const Version> version) {
     PlanSearch search(std::move(version), options, claims, conditions, state);
     return rule(search);
   }
-  // Returns the first plan that is due.
+  // Returns the first plan of the rules of these kinds.
+  MaybePlan PickOf(unsigned kinds, std::shared_ptr<const Version> version) {
+    PlanSearch search(std::move(version), options, claims, conditions, state);
+    return PickPlan(search, kinds).plan;
+  }
   MaybePlan PickDue(std::shared_ptr<const Version> version) {
-    return Ask([](PlanSearch& search) { return PickPlan(search, kDueRules); },
-               std::move(version));
+    return PickOf(kDueRules, std::move(version));
   }
 
   ColumnFamilyOptions options;

@@ -16,7 +16,8 @@ class SpaceRules : public ::testing::Test {
  protected:
   SpaceRules() { world_.options.compression = {Compression::None()}; }
 
-  std::string Ask(MaybePlan (*rule)(PlanSearch&), std::string_view shape) {
+  std::string Ask(MaybePlan (*rule)(const PlanSearch&),
+                  std::string_view shape) {
     const MaybePlan plan = world_.Ask(rule, testing::ParseShape(shape));
     if (!plan.has_value()) return "none";
     EXPECT_OK(CheckPlan(*plan));
@@ -27,7 +28,11 @@ class SpaceRules : public ::testing::Test {
     world_.conditions.space = {.target_budget = mebibytes * kMiB,
                                .max_budget = mebibytes * kMiB,
                                .shortage = shortage};
-    return Ask(FreeSpace, shape);
+    const MaybePlan plan =
+        world_.PickOf(kOtherRules, testing::ParseShape(shape));
+    if (!plan.has_value()) return "none";
+    EXPECT_OK(CheckPlan(*plan));
+    return DebugString(*plan);
   }
   std::string Merge(std::string_view shape) {
     world_.options.level0_file_num_compaction_trigger = 1;
@@ -81,7 +86,7 @@ TEST_F(SpaceRules, TrustsTombstonesOnlyWhereNothingElseIsLeft) {
 TEST_F(SpaceRules, RanksTablesWithManyTombstonesByWhatTheyReclaim) {
   // Table 8 has more tombstones, but they hide a smaller share of what is
   // below.
-  EXPECT_EQ(Ask(ReclaimMuchGarbage,
+  EXPECT_EQ(Ask(ReclaimGarbage,
                 "L5: 8[a-f]@20000-20099:1K!90 9[g-z]@20100-20199:1K!50\n"
                 "L6: 1[a-f]@1000-9999:50M 2[g-z]@100-199:50M"),
             "compact 9 L5 + 2 L6 -> L6");

@@ -60,6 +60,7 @@ soft_pending_compaction_bytes_limit = 20 PiB
 hard_pending_compaction_bytes_limit = 21 PiB
 ttl = 22h0.5s
 min_blob_size = 24 KiB
+adaptive_compaction = false
 disable_auto_compactions = true
 
 [family "sessions"]
@@ -102,6 +103,7 @@ TEST(OptionsText, EachNameSetsItsOwnField) {
         o.soft_pending_compaction_bytes_limit == uint64_t{20} << 50,
         o.ttl == absl::Hours(22) + absl::Milliseconds(500),
         o.min_blob_size == 24 << 10,
+        !o.adaptive_compaction,
         o.disable_auto_compactions,
         o.column_families.at("sessions").expire_after == absl::Minutes(23),
         o.column_families.at("sessions").block_size == 13 << 10}) {
