@@ -1,10 +1,14 @@
-# RocksDB's C functions on lissom. The tests link lissom::rocksdb_parts; users get
+# RocksDB's C and C++ APIs on lissom. The tests link lissom::rocksdb_parts; users get
 # liblissom-rocksdb.so, which contains the engine.
 
 # Generated now and not in the build, so that clang-tidy finds the headers, too.
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS functions.txt generate.py)
-execute_process(COMMAND_ERROR_IS_FATAL ANY
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/generate.py ${CMAKE_CURRENT_BINARY_DIR})
+file(GLOB cpp_headers CONFIGURE_DEPENDS cpp/*.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS functions.txt generate.py
+  generate_cpp.py cpp/names.txt options/option_words.cc ${cpp_headers})
+foreach(script generate.py generate_cpp.py)
+  execute_process(COMMAND_ERROR_IS_FATAL ANY
+    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_CURRENT_BINARY_DIR})
+endforeach()
 set(exported ${CMAKE_CURRENT_BINARY_DIR}/exported.cc)
 set_source_files_properties(${exported} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
@@ -14,7 +18,7 @@ lissom_library(rocksdb_parts
     write/transaction.cc write/writes.cc options/callbacks.cc options/call_options.cc
     timestamps/history.cc timestamps/pruning.cc timestamps/version_iterator.cc
     timestamps/version_options.cc timestamps/version_reads.cc timestamps/version_writes.cc
-    open/database.cc ${exported}
+    open/database.cc cpp/calls.cc ${exported}
   COLD files/backups.cc files/feed.cc files/ingestion.cc
     files/family_export.cc files/family_import.cc files/table_ranges.cc
     metrics/event_relay.cc metrics/file_manager.cc metrics/listener.cc metrics/live_files.cc
@@ -61,3 +65,25 @@ install(TARGETS lissom_rocksdb LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR} COMPO
 install(FILES ${link} DESTINATION ${CMAKE_INSTALL_LIBDIR}/lissom-rocksdb COMPONENT rocksdb)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/include/
   DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/lissom-rocksdb COMPONENT rocksdb)
+
+# That directory is also a prefix with the layout of RocksDB's, for builds that are given
+# it: find_package, pkg-config, and scripts that look for include/ and lib/.
+set(prefix ${CMAKE_CURRENT_BINARY_DIR}/prefix)
+foreach(kind LIBDIR INCLUDEDIR)
+  cmake_path(RELATIVE_PATH CMAKE_INSTALL_FULL_${kind}
+    BASE_DIRECTORY ${CMAKE_INSTALL_FULL_LIBDIR}/lissom-rocksdb OUTPUT_VARIABLE ${kind})
+endforeach()
+file(MAKE_DIRECTORY ${prefix}/lib)
+file(CREATE_LINK ${INCLUDEDIR}/lissom-rocksdb ${prefix}/include SYMBOLIC)
+foreach(name ${library} librocksdb${CMAKE_SHARED_LIBRARY_SUFFIX})
+  file(CREATE_LINK ../${LIBDIR}/${library} ${prefix}/lib/${name} SYMBOLIC)
+endforeach()
+file(STRINGS cpp/names.txt version REGEX "^ROCKSDB_(MAJOR|MINOR|PATCH) ")
+list(TRANSFORM version REPLACE ".* " "")
+list(JOIN version . version)
+configure_file(cpp/rocksdb.pc.in ${prefix}/lib/pkgconfig/rocksdb.pc @ONLY)
+configure_file(cpp/rocksdb-config.cmake.in ${prefix}/lib/cmake/rocksdb/rocksdb-config.cmake @ONLY)
+include(CMakePackageConfigHelpers)
+write_basic_package_version_file(${prefix}/lib/cmake/rocksdb/rocksdb-config-version.cmake
+  VERSION ${version} COMPATIBILITY AnyNewerVersion)
+install(DIRECTORY ${prefix}/ DESTINATION ${CMAKE_INSTALL_LIBDIR}/lissom-rocksdb COMPONENT rocksdb)

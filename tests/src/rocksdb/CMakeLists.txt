@@ -17,6 +17,8 @@ lissom_test(prefix_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(timestamps_recovery_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(timestamps_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
+# It is alone because it defines classes with the names of those of the real RocksDB.
+lissom_test(cpp_test THREADS ALONE DEPS lissom::rocksdb_parts)
 
 pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
 lissom_test(released_bindings_test THREADS DEPS lissom::rocksdb_parts PkgConfig::crypto)
@@ -36,6 +38,17 @@ if(NOT "thread" IN_LIST LISSOM_SANITIZE)
     DEPS lissom::rocksdb_parts lissom::import ${CMAKE_DL_LIBS})
   target_compile_definitions(src_rocksdb_timestamps_compare_test PRIVATE
     LISSOM_SYSTEM_ROCKSDB="${LISSOM_SYSTEM_ROCKSDB}")
+
+  # One source, with our headers and with RocksDB's.
+  foreach(library lissom rocksdb)
+    add_executable(cpp_calls_on_${library} cpp_random_calls.cc)
+    set_target_properties(cpp_calls_on_${library} PROPERTIES LISSOM_OPTIMIZATION -O0)
+  endforeach()
+  target_link_libraries(cpp_calls_on_lissom PRIVATE lissom::rocksdb_parts lissom_flags)
+  target_link_libraries(cpp_calls_on_rocksdb PRIVATE ${LISSOM_SYSTEM_ROCKSDB} lissom_flags)
+  add_test(NAME src/rocksdb/cpp_compare_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/cpp_compare_test.sh
+    $<TARGET_FILE:cpp_calls_on_rocksdb> $<TARGET_FILE:cpp_calls_on_lissom>)
+  set_tests_properties(src/rocksdb/cpp_compare_test PROPERTIES TIMEOUT 300)
 endif()
 
 if(NOT LISSOM_SANITIZE)

@@ -1,4 +1,4 @@
-"""Tests what src/rocksdb/generate.py makes, apart from the functions."""
+"""Tests the headers and the page that the scripts of src/rocksdb make."""
 import os
 import re
 import subprocess
@@ -65,6 +65,49 @@ class GenerateTest(unittest.TestCase):
                      f'#include "{self.header}"\n', "-fsyntax-only")
         ours = re.findall(r"\b(rocksdb_\w+)\(", self.header.read_text())
         self.assertEqual(functions - set(ours), set())
+
+
+class GenerateCppTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        subprocess.run([*GENERATE, self.folder], check=True)
+        subprocess.run([sys.executable, ROOT / "src/rocksdb/generate_cpp.py",
+                        self.folder], check=True)
+
+    def errors_of(self, source: str, *flags: str) -> str:
+        return subprocess.run(
+            [os.environ.get("CXX", "c++"), "-x", "c++", "-", "-std=c++17",
+             "-fsyntax-only", f"-I{self.folder}/include", *flags],
+            input=source, text=True, stderr=subprocess.PIPE).stderr
+
+    def test_the_headers_suit_a_strict_build(self) -> None:
+        public = Path(self.folder, "include")
+        source = "namespace other { class DB; struct Options; class Slice; }\n"
+        source += "".join(f"#include <{header.relative_to(public)}>\n"
+                          for header in sorted(public.rglob("*.h")))
+        self.assertNotIn("absl", "".join(
+            header.read_text() for header in public.rglob("*.*")))
+        self.assertEqual(self.errors_of(
+            source + "other::DB* db; static_assert(ROCKSDB_MAJOR == 7);",
+            "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
+            "-fno-exceptions", "-fno-rtti", "-DROCKSDB_NAMESPACE=other",
+            "-DROCKSDB_MAJOR=7", "-DLISSOM_ROCKSDB_7"), "")
+
+    def test_what_would_have_no_effect_does_not_compile(self) -> None:
+        uses = {
+            "TransactionDB": "TransactionDB* db;",
+            "listeners": "auto size = Options().listeners.size();",
+            "timestamp": "auto time = ReadOptions().timestamp;",
+            "kRemoveAndSkipUntil":
+                "auto skip = CompactionFilter::Decision::kRemoveAndSkipUntil;",
+            "FilterPolicy": "struct Own : FilterPolicy {};",
+            "NowMicros":
+                "struct Fake : EnvWrapper { uint64_t NowMicros() override; };"}
+        errors = self.errors_of(
+            "#include <rocksdb/utilities/transaction_db.h>\n"
+            "using namespace rocksdb;\n" + "\n".join(uses.values()))
+        for line, name in enumerate(uses, start=3):
+            self.assertRegex(errors, rf"<stdin>:{line}:\d+: error", name)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,297 @@
+// Passes options to the library, and reads them back after a preset or a string
+// has changed them there. Plain fields travel as text, by their names.
+#pragma once
+
+#include <rocksdb/lissom/callback_handles.h>
+#include <rocksdb/lissom/options.h>
+
+namespace ROCKSDB_NAMESPACE {
+namespace lissom_c {
+
+using OptionsHandle = Owner<rocksdb_options_t>;
+using Texts = std::map<std::string, std::string>;
+
+// Calls `visit` with the name, the field and the default of each plain field,
+// also of those in inner structs.
+template <typename Fields, typename Struct, typename Visit>
+void ForEachField(const std::string& prefix, Struct& options, Visit visit) {
+  static const Fields& defaults = *new Fields;
+  VisitMembers(&defaults, [&](const char* name, auto member) {
+    using Type = std::decay_t<decltype(defaults.*member)>;
+    if constexpr (std::is_scalar_v<Type> || std::is_same_v<Type, std::string>) {
+      visit(prefix + name, options.*member, defaults.*member);
+    } else {
+      ForEachField<Type>(prefix + name + ".", options.*member, visit);
+    }
+  });
+}
+
+inline std::string TextOf(const std::string& text) { return text; }
+inline std::string TextOf(bool flag) { return flag ? "true" : "false"; }
+inline std::string TextOf(double number) {
+  std::ostringstream text;
+  text.imbue(std::locale::classic());
+  text.precision(17);
+  text << number;
+  return text.str();
+}
+template <typename Number>
+std::string TextOf(Number number) {
+  using Wide = std::conditional_t<std::is_signed_v<Number>, int64_t, uint64_t>;
+  return std::to_string(static_cast<Wide>(number));
+}
+
+inline void Parse(const std::string& text, std::string& field) { field = text; }
+// A word that the library does not know belongs to an ignored option, which
+// then keeps its value.
+template <typename Type>
+void Parse(const std::string& text, Type& field) {
+  std::istringstream stream(text);
+  stream.imbue(std::locale::classic());
+  std::conditional_t<std::is_same_v<Type, double>, double, uint64_t> number = 0;
+  if (stream >> number) field = static_cast<Type>(number);
+}
+
+// Adds the fields that differ from their defaults, or all of them.
+template <typename Fields>
+void AddTexts(const std::string& prefix, const Fields& options, bool all,
+              Texts& texts) {
+  ForEachField<Fields>(prefix, options,
+                       [&](const auto& name, const auto& field, auto& usual) {
+                         if (all || !std::equal_to<>()(field, usual))
+                           texts[name] = TextOf(field);
+                       });
+}
+
+template <typename Fields>
+void TakeTexts(const std::string& prefix, const Texts& texts, Fields& options) {
+  ForEachField<Fields>(prefix, options, [&](auto&& name, auto& field, auto&) {
+    if (texts.count(name) != 0) Parse(texts.at(name), field);
+  });
+}
+
+// Adds what a family's options have as text, which excludes the callbacks.
+inline void AddFamilyTexts(const ColumnFamilyOptions& family, bool all,
+                           Texts& texts) {
+  AddTexts<AdvancedColumnFamilyOptions>("", family, all, texts);
+  for (const CompressionType type : family.compression_per_level) {
+    std::string& levels = texts["compression_per_level"];
+    levels += (levels.empty() ? "" : ":") + TextOf(type);
+  }
+  if (family.comparator == ReverseBytewiseComparator()) {
+    texts["comparator"] = family.comparator->Name();
+  }
+  if (family.merge_operator && family.merge_operator->LissomId()) {
+    texts["merge_operator"] = family.merge_operator->LissomId();
+  }
+  if (family.prefix_extractor && family.prefix_extractor->LissomId()) {
+    texts["prefix_extractor"] = family.prefix_extractor->LissomId();
+  }
+  if (family.table_factory == nullptr) return;
+  const auto& table =
+      *family.table_factory->GetOptions<BlockBasedTableOptions>();
+  AddTexts<TableFields>("table_factory.", table, all, texts);
+  if (table.filter_policy != nullptr) {
+    texts["table_factory.filter_policy"] =
+        "bloomfilter:" + TextOf(table.filter_policy->LissomBits());
+  }
+}
+
+inline void SetObjects(const DBOptions& from, rocksdb_options_t* to) {
+  if (from.env) rocksdb_options_set_env(to, from.env->LissomHandle());
+  if (from.info_log) {
+    const auto logger = Own(
+        rocksdb_logger_create_callback_logger(0, LogLine, from.info_log.get()),
+        rocksdb_logger_destroy);
+    rocksdb_options_set_info_log(to, logger.get());
+  }
+  if (from.rate_limiter) {
+    rocksdb_options_set_ratelimiter(to, from.rate_limiter->LissomHandle());
+  }
+  if (const auto& manager = from.write_buffer_manager) {
+    rocksdb_options_set_write_buffer_manager(to, manager->LissomHandle());
+  }
+  if (from.row_cache) rocksdb_options_set_row_cache(to, nullptr);  // For LOG.
+}
+
+inline Status SetCallbacks(const ColumnFamilyOptions& from,
+                           const std::shared_ptr<Logger>& logger,
+                           rocksdb_options_t* to) {
+  if (from.merge_operator && !from.merge_operator->LissomId()) {
+    rocksdb_options_set_merge_operator(
+        to, NewMergeHandle(from.merge_operator, logger));
+  }
+  if (from.prefix_extractor && !from.prefix_extractor->LissomId()) {
+    rocksdb_options_set_prefix_extractor(
+        to, PrefixState::NewHandle({{}, from.prefix_extractor},
+                                   PrefixState::Create));
+  }
+  if (from.compaction_filter || from.compaction_filter_factory) {
+    rocksdb_options_set_compaction_filter_factory(
+        to, FactoryState::NewHandle(
+                {{}, from.compaction_filter, from.compaction_filter_factory},
+                rocksdb_compactionfilterfactory_create, FactoryState::Create));
+  }
+  const Comparator* const order = from.comparator;
+  if (order == nullptr || order == BytewiseComparator() ||
+      order == ReverseBytewiseComparator()) {
+    return Status::OK();
+  }
+  return Call(rocksdb_cpp_set_comparator, to, const_cast<Comparator*>(order),
+              Compare, order->Name());
+}
+
+// Returns a handle that borrows the logger, the comparator and a single filter.
+// An error goes into `status`, unless that already has one.
+inline OptionsHandle HandleOf(const DBOptions& database,
+                              const ColumnFamilyOptions& family, Status& status,
+                              bool read_only = false) {
+  OptionsHandle handle = Own(rocksdb_options_create(), rocksdb_options_destroy);
+  if (Cache* const cache = family.table_factory
+                               ? family.table_factory->LissomCache(read_only)
+                               : nullptr) {
+    const auto table = Own(rocksdb_block_based_options_create(),
+                           rocksdb_block_based_options_destroy);
+    rocksdb_block_based_options_set_block_cache(table.get(),
+                                                cache->LissomHandle());
+    rocksdb_options_set_block_based_table_factory(handle.get(), table.get());
+  }
+  Texts texts;
+  AddTexts<DatabaseFields>("", database, false, texts);
+  AddFamilyTexts(family, false, texts);
+  for (const auto& [name, value] : texts) {
+    status.UpdateIfOk(Call(rocksdb_cpp_assign_option, handle.get(),
+                           name.c_str(), value.c_str()));
+  }
+  SetObjects(database, handle.get());
+  status.UpdateIfOk(SetCallbacks(family, database.info_log, handle.get()));
+  return handle;
+}
+
+inline void TakeTableChanges(const Texts& changes,
+                             ColumnFamilyOptions& family) {
+  const std::string prefix = "table_factory.";
+  const auto first = changes.lower_bound(prefix);
+  if (first == changes.end() || !Slice(first->first).starts_with(prefix))
+    return;
+  BlockBasedTableOptions table;
+  if (family.table_factory) {
+    table = *family.table_factory->GetOptions<BlockBasedTableOptions>();
+  }
+  TakeTexts<TableFields>(prefix, changes, table);
+  for (const auto& [name, value] : changes) {
+    double number = 0;  // The capacity, or the bits after "bloomfilter:".
+    Parse(value.substr(value.find(':') + 1), number);
+    if (name == prefix + "block_cache") {
+      table.block_cache =
+          value.empty() ? nullptr : NewLRUCache(static_cast<size_t>(number));
+    } else if (name == prefix + "filter_policy") {
+      table.filter_policy.reset(value.empty() ? nullptr
+                                              : NewBloomFilterPolicy(number));
+    }
+  }
+  family.table_factory.reset(NewBlockBasedTableFactory(table));
+}
+
+inline void TakeChanges(const Texts& changes, Options& options) {
+  TakeTexts<DatabaseFields>("", changes, options);
+  TakeTexts<AdvancedColumnFamilyOptions>("", changes, options);
+  TakeTableChanges(changes, options);
+  for (const auto& [name, value] : changes) {
+    if (name == "comparator") {
+      options.comparator = value == BytewiseComparator()->Name()
+                               ? BytewiseComparator()
+                               : ReverseBytewiseComparator();
+    } else if (name == "merge_operator") {
+      options.merge_operator.reset(value.empty() ? nullptr
+                                                 : new StockOperator(value));
+    } else if (name == "prefix_extractor") {
+      options.prefix_extractor.reset(value.empty() ? nullptr
+                                                   : new StockPrefix(value));
+    } else if (name == "compaction_filter_factory") {
+      options.compaction_filter_factory.reset();
+    } else if (name == "compression_per_level") {
+      options.compression_per_level.clear();
+      std::istringstream levels(value);
+      for (std::string type; std::getline(levels, type, ':');) {
+        Parse(type, options.compression_per_level.emplace_back());
+      }
+    }
+  }
+}
+
+// Each of the three structs becomes Options, and is assigned back from them.
+inline Options Whole(const Options& options) { return options; }
+inline Options Whole(const DBOptions& database) { return {database, {}}; }
+inline Options Whole(const ColumnFamilyOptions& family) { return {{}, family}; }
+
+// Sets `result` to `base` with what `change` does to a handle of these options.
+template <typename Struct, typename Change>
+Status Changed(const Struct& base, Struct* result, Change change) {
+  Options options = Whole(base);
+  Status status;
+  const OptionsHandle before = HandleOf(options, options, status);
+  const OptionsHandle after =
+      Own(rocksdb_options_create_copy(before.get()), rocksdb_options_destroy);
+  if (!status.UpdateIfOk(change(after.get())).ok()) return status;
+  size_t count = 0;
+  char* error = nullptr;
+  char** const listed =
+      rocksdb_cpp_changed_options(before.get(), after.get(), &count, &error);
+  if (error != nullptr) return StatusOf(error);
+  const std::vector<std::string> texts = TakeTexts(listed, count);
+  Texts changes;
+  for (size_t i = 0; i < count; i += 2) changes[texts[i]] = texts[i + 1];
+  TakeChanges(changes, options);
+  *result = static_cast<const Struct&>(options);
+  return Status::OK();
+}
+
+// A preset fails only for options with which Open fails too.
+template <typename Struct, typename Function, typename... Arguments>
+Struct* Preset(Struct* options, Function preset, Arguments... arguments) {
+  Changed(*options, options, [&](rocksdb_options_t* handle) {
+    preset(handle, arguments...);
+    return Status::OK();
+  });
+  return options;
+}
+
+}  // namespace lissom_c
+
+inline ColumnFamilyOptions* ColumnFamilyOptions::OptimizeForPointLookup(
+    uint64_t cache_mebibytes) {
+  return lissom_c::Preset(this, rocksdb_options_optimize_for_point_lookup,
+                          cache_mebibytes);
+}
+inline ColumnFamilyOptions* ColumnFamilyOptions::OptimizeLevelStyleCompaction(
+    uint64_t bytes) {
+  lissom_c::Preset(this, rocksdb_options_optimize_level_style_compaction,
+                   bytes);
+  // Programs then index it by level.
+  if (!compression_per_level.empty() && num_levels > 0) {
+    const CompressionType last = compression_per_level.back();
+    compression_per_level.resize(static_cast<size_t>(num_levels), last);
+  }
+  return this;
+}
+inline ColumnFamilyOptions*
+ColumnFamilyOptions::OptimizeUniversalStyleCompaction(uint64_t bytes) {
+  return lissom_c::Preset(
+      this, rocksdb_options_optimize_universal_style_compaction, bytes);
+}
+inline ColumnFamilyOptions* ColumnFamilyOptions::OptimizeForSmallDb() {
+  return lissom_c::Preset(this, rocksdb_cpp_optimize_for_small_db);
+}
+inline DBOptions* DBOptions::IncreaseParallelism(int total_threads) {
+  return lissom_c::Preset(this, rocksdb_options_increase_parallelism,
+                          total_threads);
+}
+inline Options* Options::OptimizeForSmallDb() {
+  return lissom_c::Preset(this, rocksdb_cpp_optimize_for_small_db);
+}
+inline Options* Options::PrepareForBulkLoad() {
+  return lissom_c::Preset(this, rocksdb_options_prepare_for_bulk_load);
+}
+
+}  // namespace ROCKSDB_NAMESPACE

@@ -1,0 +1,175 @@
+// What databases share: the environment, loggers, caches and limits. All of
+// them are thread-safe.
+#pragma once
+
+#include <rocksdb/lissom/fields.h>
+#include <rocksdb/lissom/status.h>
+
+namespace ROCKSDB_NAMESPACE {
+
+struct ConfigOptions;
+
+// The file system and the background threads. It has no virtual functions for
+// files or time, because the library would not call them.
+class Env : public lissom_c::EnvEnums {
+ public:
+#include <rocksdb/lissom/Env.inc>
+
+  explicit Env(std::shared_ptr<rocksdb_env_t> handle)
+      : handle_(std::move(handle)) {}
+  virtual ~Env() = default;
+
+  static Env* Default() {
+    static Env* const env = new Env(
+        lissom_c::Own(rocksdb_create_default_env(), rocksdb_env_destroy));
+    return env;
+  }
+  static Status CreateFromUri(const ConfigOptions&, const std::string& env_uri,
+                              const std::string& fs_uri, Env** result,
+                              std::shared_ptr<Env>* guard) {
+    if (!env_uri.empty() || !fs_uri.empty()) {
+      return Status::NotSupported("an Env from a URI", env_uri + fs_uri);
+    }
+    *result = Default();
+    guard->reset();
+    return Status::OK();
+  }
+  virtual const char* Name() const { return "lissom"; }
+
+  void SetBackgroundThreads(int count, Priority pool = LOW) {
+    (pool == HIGH  ? rocksdb_env_set_high_priority_background_threads
+     : pool == LOW ? rocksdb_env_set_background_threads
+                   : rocksdb_env_set_bottom_priority_background_threads)(
+        handle_.get(), count);
+  }
+  int GetBackgroundThreads(Priority pool = LOW) {
+    return (pool == HIGH  ? rocksdb_env_get_high_priority_background_threads
+            : pool == LOW ? rocksdb_env_get_background_threads
+                          : rocksdb_env_get_bottom_priority_background_threads)(
+        handle_.get());
+  }
+  void IncBackgroundThreadsIfNeeded(int count, Priority pool) {
+    if (count > GetBackgroundThreads(pool)) SetBackgroundThreads(count, pool);
+  }
+  void LowerThreadPoolIOPriority(Priority = LOW) {}
+  void LowerThreadPoolCPUPriority(Priority = LOW) {}
+  // The library starts its own threads without this function.
+  virtual void StartThread(void (*function)(void*), void* argument) {
+    std::thread(function, argument).detach();
+  }
+
+  uint64_t NowMicros() { return Nanos<std::chrono::system_clock>() / 1000; }
+  uint64_t NowNanos() { return Nanos<std::chrono::steady_clock>(); }
+  void SleepForMicroseconds(int micros) {
+    std::this_thread::sleep_for(std::chrono::microseconds(micros));
+  }
+  rocksdb_env_t* LissomHandle() const { return handle_.get(); }
+
+ private:
+  friend class EnvWrapper;
+
+  template <typename Clock>
+  static uint64_t Nanos() {
+    const std::chrono::nanoseconds time = Clock::now().time_since_epoch();
+    return static_cast<uint64_t>(time.count());
+  }
+
+  std::shared_ptr<rocksdb_env_t> handle_;
+};
+
+class EnvWrapper : public Env {
+ public:
+  explicit EnvWrapper(Env* base) : Env(base->handle_), target_(base) {}
+  Env* target() const { return target_; }
+
+ private:
+  Env* target_;
+};
+
+// Returns an environment whose files are in memory. The caller owns it.
+inline Env* NewMemEnv(Env* /*base*/) {
+  return new Env(lissom_c::Own(rocksdb_create_mem_env(), rocksdb_env_destroy));
+}
+
+// Receives the lines of the file LOG instead of that file.
+class Logger {
+ public:
+  explicit Logger(InfoLogLevel level = INFO_LEVEL) : level_(level) {}
+  virtual ~Logger() = default;
+
+  virtual void Logv(const char* /*format*/, va_list /*arguments*/) {}
+  // Drops a line below the logger's level, and marks one that is not INFO.
+  virtual void Logv(const InfoLogLevel level, const char* format,
+                    va_list arguments) {
+    constexpr const char* kMarks[] = {"[DEBUG] ", "", "[WARN] ", "[ERROR] ",
+                                      "[FATAL] "};
+    if (level < GetInfoLogLevel()) return;
+    if (level >= HEADER_LEVEL) return LogHeader(format, arguments);
+    Logv((kMarks[level] + std::string(format)).c_str(), arguments);
+    if (level >= WARN_LEVEL) Flush();
+  }
+  virtual void LogHeader(const char* format, va_list arguments) {
+    Logv(format, arguments);
+  }
+  virtual void Flush() {}
+  virtual Status Close() { return Status::OK(); }
+  virtual InfoLogLevel GetInfoLogLevel() const { return level_; }
+  virtual void SetInfoLogLevel(const InfoLogLevel level) { level_ = level; }
+
+ private:
+  InfoLogLevel level_;
+};
+
+// Formats a line as printf does. The logger may be null.
+inline void Log(InfoLogLevel level, Logger* logger, const char* format, ...) {
+  if (logger == nullptr) return;
+  va_list arguments;
+  va_start(arguments, format);
+  logger->Logv(level, format, arguments);
+  va_end(arguments);
+}
+// Shorter forms of Log, such as Warn.
+#include <rocksdb/lissom/log.inc>
+
+// A block cache. Of its settings, only the capacity has an effect.
+class Cache final {
+#include <rocksdb/lissom/Cache.inc>
+};
+
+inline std::shared_ptr<Cache> NewLRUCache(size_t capacity,
+                                          int /*num_shard_bits*/ = -1,
+                                          bool /*strict_limit*/ = false,
+                                          double /*high_priority*/ = 0.5) {
+  return std::make_shared<Cache>(rocksdb_cache_create_lru(capacity),
+                                 lissom_c::Adopt());
+}
+inline std::shared_ptr<Cache> NewLRUCache(const LRUCacheOptions& options) {
+  return NewLRUCache(options.capacity);
+}
+
+// Limits the memory of the memtables of several databases.
+class WriteBufferManager final {
+#include <rocksdb/lissom/WriteBufferManager.inc>
+  explicit WriteBufferManager(size_t bytes,
+                              const std::shared_ptr<Cache>& cache = {},
+                              bool allow_stall = false)
+      : WriteBufferManager(
+            rocksdb_write_buffer_manager_create_with_cache(
+                bytes, cache ? cache->LissomHandle() : nullptr, allow_stall),
+            {}) {}
+};
+
+// Limits the rate at which flushes and compactions write.
+class RateLimiter final {
+#include <rocksdb/lissom/RateLimiter.inc>
+};
+
+inline RateLimiter* NewGenericRateLimiter(int64_t bytes_per_second,
+                                          int64_t refill_micros = 100000,
+                                          int32_t fairness = 10) {
+  return new RateLimiter(
+      rocksdb_ratelimiter_create(bytes_per_second, refill_micros, fairness),
+      {});
+}
+
+}  // namespace ROCKSDB_NAMESPACE
