@@ -165,6 +165,28 @@ DataBytes DataBytesOf(const DB& db) {
           .obsolete = deps.versions.ObsoleteBytes() + held};
 }
 
+bool NoteQuota(const DB& db, bool is_near) {
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return false;
+  const DbDeps& deps = writer->deps();
+  MutexLock lock(deps.mu);
+  deps.compactions.set_quota_is_near(is_near);
+  return is_near && !deps.state.closing() && deps.compactions.TryPoke() &&
+         deps.compactions.Compacting();
+}
+
+std::optional<uint64_t> Level0TablesOf(const DB& db,
+                                       const ColumnFamily& family) {
+  const DbImpl* const writer = WriterOf(db);
+  if (writer == nullptr) return std::nullopt;
+  MutexLock lock(writer->deps().mu);
+  const Keyspace* const keyspace =
+      writer->deps().families.KeyspaceOf(family.id());
+  if (keyspace == nullptr) return std::nullopt;
+  const std::shared_ptr<const Version> version = keyspace->version();
+  return std::ssize(version->level(0)) - keyspace->PostponedTables(*version);
+}
+
 MetricSources MetricSourcesOf(const DB& db) {
   const ReaderDeps& deps = DbAccess::CoreOf(db)->reader().deps();
   return {deps.metrics, *deps.source->counters, *deps.source->open_tables};

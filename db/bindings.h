@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -88,6 +89,16 @@ struct DataBytes {
   uint64_t obsolete = 0;  // Of those that only reads or a hold keep.
 };
 DataBytes DataBytesOf(const DB& db);
+
+// Tells `db` whether a limit on space that the binding enforces is near. While
+// it is, no compaction is postponed. True: compactions are running or due.
+bool NoteQuota(const DB& db, bool is_near);
+
+// Returns how many tables the family has in level 0, without those that are
+// there only because their compaction was postponed. nullopt: `db` is
+// read-only, or the family was dropped.
+std::optional<uint64_t> Level0TablesOf(const DB& db,
+                                       const ColumnFamily& family);
 
 // The parts of `db` that count, for reading single metrics. They live as long
 // as `db`.

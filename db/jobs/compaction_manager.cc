@@ -66,7 +66,7 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
   if (idle_sequence_ == conditions.snapshots.back())
     conditions.idle_shortage = kHighShortage;
   conditions.allows_postponing =
-      waiters_ == 0 && conditions.allows_shortcuts &&
+      waiters_ == 0 && !quota_is_near_ && conditions.allows_shortcuts &&
       conditions.idle_shortage + conditions.space.shortage == 0 &&
       conditions.space.max_budget >= deps_.space.table_bytes() / 2;
   if (waiters_ > 0)

@@ -95,6 +95,11 @@ class CompactionManager {
   // No write has come for a while after `sequence`. Until the next one,
   // compactions work as if space were short. Throws no exception.
   void NoteIdle(SequenceNumber sequence) LISSOM_DB_LOCKED;
+  // A limit on space that only a binding knows is near, or no longer near.
+  // While it is, no compaction is postponed.
+  void set_quota_is_near(bool is_near) LISSOM_DB_LOCKED {
+    quota_is_near_ = is_near;
+  }
   // A put is about to be refused: all values that have expired by now are worth
   // a compaction.
   void IncludeExpiredValues() LISSOM_DB_LOCKED {
@@ -182,6 +187,7 @@ class CompactionManager {
   uint64_t copy_bytes_ ABSL_GUARDED_BY(db_mutex) = 0;
   ExpiryTime included_expiry_ ABSL_GUARDED_BY(db_mutex) = 0;
   int waiters_ ABSL_GUARDED_BY(db_mutex) = 0;
+  bool quota_is_near_ ABSL_GUARDED_BY(db_mutex) = false;
   // Since when there are waiters, or the infinite future.
   absl::Time rewrites_until_ ABSL_GUARDED_BY(db_mutex) = absl::InfiniteFuture();
   CompactionAgenda agenda_ ABSL_GUARDED_BY(db_mutex);

@@ -18,7 +18,6 @@ void FileManager::Remove(const DB& db) {
 }
 
 bindings::DataBytes FileManager::Sum() {
-  MutexLock lock(mu_);
   bindings::DataBytes sum;
   for (const DB* db : databases_) {
     const bindings::DataBytes its = bindings::DataBytesOf(*db);
@@ -29,6 +28,7 @@ bindings::DataBytes FileManager::Sum() {
 }
 
 uint64_t FileManager::TotalBytes() {
+  MutexLock lock(mu_);
   const bindings::DataBytes sum = Sum();
   return sum.live + sum.obsolete;
 }
@@ -38,17 +38,35 @@ bool FileManager::Reaches(uint64_t bytes) const {
   return limit != 0 && bytes >= limit;
 }
 
-void FileManager::CheckSpace() {
-  if (!may_be_full_ || limit_ == 0) return;
-  // The flag stays set while there is no space, because other threads must see
-  // it. The second look finds a change that came just before it was cleared.
-  if (!Reaches(Sum().live)) may_be_full_ = false;
-  if (!Reaches(Sum().live)) return;
-  may_be_full_ = true;
-  throw Error(absl::StrCat(
-      "IO error: Space limit reached: Max allowed space was reached: the "
-      "tables have ",
-      Sum().live, " bytes; deletes are still accepted"));
+void FileManager::CheckSpace(bool may_wait) {
+  if (!may_be_full_) return;
+  MutexLock lock(mu_);
+  while (true) {
+    uint64_t live = Sum().live;
+    const bool is_near = Reaches(live + live / 2);
+    bool compacts = false;
+    for (const DB* db : databases_)
+      compacts |= bindings::NoteQuota(*db, is_near);
+    // The flag stays set while there is no space, because other threads must
+    // see it. The second look finds a change that came just before it was
+    // cleared, and the space that the last compaction has freed.
+    if (!Reaches(live)) may_be_full_ = false;
+    live = Sum().live;
+    if (!Reaches(live)) return;
+    may_be_full_ = true;
+    if (!compacts) {
+      throw Error(absl::StrCat(
+          "IO error: Space limit reached: Max allowed space was reached: the "
+          "tables have ",
+          live, " bytes; deletes are still accepted"));
+    }
+    if (!may_wait) {
+      Throw(absl::UnavailableError(
+          "Write stall: the tables have reached the limit of the "
+          "SstFileManager, and compactions have not finished"));
+    }
+    pause_.WaitFor(mu_, absl::Milliseconds(10));
+  }
 }
 
 void AfterChange(rocksdb_sst_file_manager_t& handle) noexcept {

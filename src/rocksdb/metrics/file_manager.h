@@ -2,6 +2,10 @@
 // of open databases, and ends their growth at a limit. Logs do not count, so
 // it is not lissom's max_space_bytes.
 //
+// Postponed compactions must not make a write fail. So the databases postpone
+// nothing once less than half of their size is left, and at the limit a write
+// waits until they have finished their compactions.
+//
 // Threads: thread-safe.
 #ifndef LISSOM_SRC_ROCKSDB_METRICS_FILE_MANAGER_H_
 #define LISSOM_SRC_ROCKSDB_METRICS_FILE_MANAGER_H_
@@ -31,20 +35,22 @@ class FileManager final : public EventListener {
 
   uint64_t TotalBytes();  // With obsolete files that are still there.
   bool Reaches(uint64_t bytes) const;  // The limit.
-  // Throws if the live files alone reach the limit. It takes a lock only then,
-  // or after a change of the files.
-  void CheckSpace();
+  // Throws if the live files alone reach the limit, and no compaction is left
+  // or the write must not wait for it. It takes a lock only then, or after a
+  // change of the files.
+  void CheckSpace(bool may_wait = true);
 
   // Events come a little later, so a call that has changed files says so, too.
   void NoteChange() { may_be_full_ = true; }
   void OnTableCreated(const TableEvent& /*event*/) override { NoteChange(); }
 
  private:
-  bindings::DataBytes Sum();
+  bindings::DataBytes Sum() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
 
   std::atomic<uint64_t> limit_ = 0;
   std::atomic<bool> may_be_full_ = true;
   Mutex mu_;
+  CondVar pause_;  // Nothing signals it.
   std::set<const DB*> databases_ ABSL_GUARDED_BY(mu_);
 };
 

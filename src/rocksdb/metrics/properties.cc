@@ -68,6 +68,13 @@ std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
     return number.ok() ? std::optional(*number) : std::nullopt;
   };
   std::optional<uint64_t> number = read(name);
+  // Programs hold back their writes while this number is high, so it must not
+  // count tables for which no compaction is coming.
+  if (number.has_value() && (name == "rocksdb.num-files-at-level0" ||
+                             name == "leveldb.num-files-at-level0")) {
+    return bindings::Level0TablesOf(*handle.db, family.handle)
+        .value_or(*number);
+  }
   if (number.has_value() && name == "rocksdb.estimate-num-keys") {
     // lissom counts a delete in a memtable as a key, but it removes one.
     const uint64_t deletes =

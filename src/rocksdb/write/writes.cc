@@ -39,7 +39,7 @@ template <typename Write>
     const rocksdb_column_family_handle_t* family, bool needs_space,
     Write write) {
   if (needs_space && handle.file_manager != nullptr) {
-    handle.file_manager->CheckSpace();
+    handle.file_manager->CheckSpace(!options.ready.no_slowdown);
   }
   const absl::Status status =
       handle.lock_timeout.has_value()
@@ -113,16 +113,16 @@ void Translate(const Batch& given, const rocksdb_t& handle,
       Reject("Invalid column family specified in write batch");
     }
   });
-  CheckSpaceFor(given, handle);
+  CheckSpaceFor(given, handle, !options.ready.no_slowdown);
 }
 
-void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle) {
+void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle, bool may_wait) {
   if (handle.file_manager == nullptr) return;
   bool needs_space = false;
   batch.ForEach([&](const Record& record) {
     needs_space = needs_space || record.kind <= Record::Kind::kMerge;
   });
-  if (needs_space) handle.file_manager->CheckSpace();
+  if (needs_space) handle.file_manager->CheckSpace(may_wait);
 }
 
 void PutCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,

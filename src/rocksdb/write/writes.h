@@ -12,7 +12,8 @@ namespace lissom::rocksdb_c {
 
 // Throws if `batch` adds data, and the tables have reached the limit of the
 // database's FileManager.
-void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle);
+void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle,
+                   bool may_wait = true);
 
 // Puts an entry that already has its stored form. One that stands for a
 // deletion needs no space below the limit of the database's FileManager.
