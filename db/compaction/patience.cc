@@ -113,8 +113,9 @@ LevelTargets Patience::Bounds(const Version& version,
     // All tables that wait must fit, because fixed targets may just have
     // emptied level 0. When it becomes due, its bytes are pending for all
     // levels at once.
-    const double fitting =
-        (live / 4 - for_middle) / level0.garbage * std::max(tables, 1.0);
+    const double rest =
+        live / 4 - (bounds.base_level < kLastLevel ? for_middle : 0);
+    const double fitting = rest / level0.garbage * std::max(tables, 1.0);
     const double limit =
         std::max(trigger, std::min({trigger + MaxPostponedTables(options),
                                     1 + fitting, trigger + fitting / 2,
