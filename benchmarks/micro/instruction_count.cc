@@ -6,6 +6,7 @@
 //
 // Keys of 16 bytes, values of 100, everything in memory.
 #include <rocksdb/c.h>
+#include <rocksdb/db.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -61,6 +62,7 @@ struct World {
   rocksdb_t* c_db = nullptr;  // The same data, through RocksDB's C names.
   rocksdb_readoptions_t* c_read = rocksdb_readoptions_create();
   rocksdb_writeoptions_t* c_write = rocksdb_writeoptions_create();
+  std::unique_ptr<rocksdb::DB> cpp_db;  // The same, through RocksDB's C++ API.
 };
 
 }  // namespace
@@ -189,6 +191,39 @@ static void RunInC(World& world, const std::string& directory) {
   rocksdb_writeoptions_destroy(world.c_write);
 }
 
+LISSOM_COUNTED counted_cpp_put(World& world) {
+  for (const std::string& key : world.present) {
+    Check(world.cpp_db->Put(rocksdb::WriteOptions(), key, world.value).ok(),
+          "a put through RocksDB's C++ API failed");
+  }
+}
+
+static void GetAllInCpp(World& world) {
+  for (const std::string& key : world.present) {
+    std::string value;
+    Check(world.cpp_db->Get(rocksdb::ReadOptions(), key, &value).ok(),
+          "a get through RocksDB's C++ API failed");
+  }
+}
+
+LISSOM_COUNTED counted_cpp_get(World& world) { GetAllInCpp(world); }
+
+static void RunInCpp(World& world, const std::string& directory) {
+  rocksdb::Options options;
+  options.create_if_missing = true;
+  Check(rocksdb::DestroyDB(directory, options).ok() &&
+            rocksdb::DB::Open(options, directory, &world.cpp_db).ok(),
+        "the database does not open through RocksDB's C++ API");
+  for (uint64_t i = 0; i < kKeys; ++i) {
+    world.cpp_db->Put({}, Key(i * 7919 % kKeys * 2), world.value);
+  }
+  counted_cpp_put(world);
+  world.cpp_db->CompactRange({}, nullptr, nullptr);
+  for (int i = 0; i < 2; ++i) GetAllInCpp(world);
+  counted_cpp_get(world);
+  world.cpp_db.reset();
+}
+
 static absl::Status Run(const std::string& directory) {
   lissom::Options options;
   options.create_if_missing = true;
@@ -219,6 +254,7 @@ static absl::Status Run(const std::string& directory) {
   counted_prev(world);
   LISSOM_RETURN_IF_ERROR(world.db->Close());
   RunInC(world, directory);
+  RunInCpp(world, directory);
   std::printf("%llu\n", static_cast<unsigned long long>(kOperations));
   return absl::OkStatus();
 }

@@ -51,9 +51,10 @@ struct MergeState : State<MergeState> {
   static char* Run(const char* const* operands, const size_t* sizes, int count,
                    unsigned char* success, size_t* size, Merge merge) {
     char* const copy = Guarded<char*>(nullptr, [&]() -> char* {
-      Operands slices;
-      for (int i = 0; i < count; ++i)
-        slices.emplace_back(operands[i], sizes[i]);
+      Operands slices(static_cast<size_t>(count));
+      for (size_t i = 0; i < slices.size(); ++i) {
+        slices[i] = {operands[i], sizes[i]};
+      }
       std::string value;
       Slice result(nullptr, 0);
       if (!merge(slices, value, result)) return nullptr;

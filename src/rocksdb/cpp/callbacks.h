@@ -104,6 +104,8 @@ class MergeOperator {
     return true;
   }
   virtual bool AllowSingleOperand() const { return false; }
+  // It only lets RocksDB stop early, so the library does not call it.
+  virtual bool ShouldMerge(const std::vector<Slice>&) const { return false; }
 
   // Returns the id of an operator that the library has built in, or null.
   virtual const char* LissomId() const { return nullptr; }

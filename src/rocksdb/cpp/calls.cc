@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <new>
 #include <set>
 #include <string>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include "src/rocksdb/open/upkeep.h"
 #include "src/rocksdb/options/option_words.h"
 #include "src/rocksdb/options/options_text.h"
+#include "src/rocksdb/read/reads.h"
 #include "src/rocksdb/write/batch.h"
 #include "src/rocksdb/written.h"
 
@@ -217,6 +219,20 @@ rocksdb_wal_iterator_t* rocksdb_cpp_get_updates_since(rocksdb_t* db,
                                                       char** error) {
   return binding::Reporting(error,
                             [&] { return binding::FeedSince(*db, sequence); });
+}
+
+bool rocksdb_cpp_get(rocksdb_t* db, const rocksdb_readoptions_t* options,
+                     rocksdb_column_family_handle_t* family,
+                     rocksdb_slice_t key, void* state,
+                     bool (*take)(void*, const char*, size_t), char** error) {
+  return binding::Reporting(error, [&] {
+    lissom::PinnedValue value;
+    if (!binding::ReadKey(*db, *options, family, {key.data, key.size}, value))
+      return false;
+    if (!take(state, value.view().data(), value.view().size()))
+      throw std::bad_alloc();
+    return true;
+  });
 }
 
 void rocksdb_cpp_compact_range(rocksdb_t* db,

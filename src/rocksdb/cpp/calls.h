@@ -36,6 +36,12 @@ void rocksdb_cpp_set_comparator(rocksdb_options_t* options, void* state,
                                 const char* name, char** error);
 void rocksdb_cpp_optimize_for_small_db(rocksdb_options_t*);
 
+// Passes the value of the key to `take`, which returns false if it has no
+// memory. The result is false if there is no value, and after an error.
+bool rocksdb_cpp_get(rocksdb_t* db, const rocksdb_readoptions_t* options,
+                     rocksdb_column_family_handle_t* family,
+                     rocksdb_slice_t key, void* state,
+                     bool (*take)(void*, const char*, size_t), char** error);
 // A bound without data is open. `canceled` may be null.
 void rocksdb_cpp_compact_range(rocksdb_t* db,
                                rocksdb_column_family_handle_t* family,

@@ -137,19 +137,28 @@ class DB {
   Status Get(const ReadOptions& options, Family* family, const Slice& key,
              PinnableSlice* value) {
     value->Reset();
-    return Read(options, family, key, [&](Slice bytes, auto& pinned) {
-      const auto release = [](void* handle, void*) {
-        rocksdb_pinnableslice_destroy(
-            static_cast<rocksdb_pinnableslice_t*>(handle));
-      };
-      value->PinSlice(bytes, release, pinned.release(), nullptr);
+    char* error = nullptr;
+    auto* const pinned = WithHandle(options, [&](auto* handle) {
+      return rocksdb_get_pinned_cf(db_, handle, lissom_c::In(family),
+                                   key.data(), key.size(), &error);
     });
+    if (pinned == nullptr) return Missing(error);
+    const auto release = [](void* its, void*) {
+      rocksdb_pinnableslice_destroy(static_cast<rocksdb_pinnableslice_t*>(its));
+    };
+    Slice bytes;
+    bytes.data_ = rocksdb_pinnableslice_value(pinned, &bytes.size_);
+    value->PinSlice(bytes, release, pinned, nullptr);
+    return Status::OK();
   }
   Status Get(const ReadOptions& options, Family* family, const Slice& key,
              std::string* value) {
-    return Read(options, family, key, [&](Slice bytes, auto&) {
-      value->assign(bytes.data(), bytes.size());
+    char* error = nullptr;
+    const bool is_found = WithHandle(options, [&](auto* handle) {
+      return rocksdb_cpp_get(db_, handle, lissom_c::In(family),
+                             {key.data(), key.size()}, value, Assign, &error);
     });
+    return is_found ? Status::OK() : Missing(error);
   }
 
   // Each array has `count` elements.
@@ -271,6 +280,7 @@ class DB {
                       int output_path_id = -1,
                       std::vector<std::string>* output_files = nullptr) {
     std::vector<const char*> names;
+    names.reserve(files.size());
     for (const std::string& name : files) names.push_back(name.c_str());
     char** outputs = nullptr;
     size_t count = 0;
@@ -316,7 +326,7 @@ class DB {
   DBOptions GetDBOptions() const { return options_; }
   Options GetOptions(Family* family = nullptr) const {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return {options_, family_options_.at(OrDefault(family)->GetID())};
+    return {options_, *OrDefault(family)->options_};
   }
   Status SetOptions(Family* family, const lissom_c::OptionMap& changes) {
     std::vector<const char*> names;
@@ -330,7 +340,7 @@ class DB {
         rocksdb_set_options_cf, db_, lissom_c::In(family),
         static_cast<int>(names.size()), names.data(), values.data());
     if (!status.ok()) return status;
-    ColumnFamilyOptions& its = family_options_[OrDefault(family)->GetID()];
+    ColumnFamilyOptions& its = *OrDefault(family)->options_;
     return GetColumnFamilyOptionsFromMap(its, changes, &its);
   }
 
@@ -374,11 +384,13 @@ class DB {
              names.data(), translated.data(), made.data(), more..., &error);
     if (error != nullptr) return lissom_c::StatusOf(error);
     for (size_t i = 0; i < made.size(); ++i) {
-      std::unique_ptr<Family> family(db.AddFamily(made[i], families[i]));
+      std::unique_ptr<Family> family(NewFamily(made[i], families[i]));
+      if (families[i].name == "default") {
+        db.default_family_.reset(NewFamily(
+            rocksdb_get_default_column_family_handle(db.db_), families[i]));
+        db.default_family_->options_ = family->options_;
+      }
       if (handles != nullptr) handles->push_back(family.release());
-      if (families[i].name != "default") continue;
-      db.default_family_.reset(db.AddFamily(
-          rocksdb_get_default_column_family_handle(db.db_), families[i]));
     }
     result.Set(std::move(opened));
     return status;
@@ -393,7 +405,7 @@ class DB {
     char* error = nullptr;
     auto* const made = rocksdb_create_column_family_with_ttl(
         db_, handle.get(), name.c_str(), ttl, &error);
-    if (error == nullptr) *family = AddFamily(made, {name, options});
+    if (error == nullptr) *family = NewFamily(made, {name, options});
     return lissom_c::StatusOf(error);
   }
 
@@ -404,13 +416,12 @@ class DB {
   Family* OrDefault(Family* family) const {
     return family != nullptr ? family : DefaultColumnFamily();
   }
-  Family* AddFamily(rocksdb_column_family_handle_t* handle,
-                    const ColumnFamilyDescriptor& its) {
+  static Family* NewFamily(rocksdb_column_family_handle_t* handle,
+                           const ColumnFamilyDescriptor& its) {
     auto family = std::make_unique<Family>(handle, lissom_c::Adopt());
     family->name_ = its.name;
     family->order_ = its.options.comparator;
-    const std::lock_guard<std::mutex> lock(mutex_);
-    family_options_.insert_or_assign(family->GetID(), its.options);
+    family->options_ = std::make_shared<ColumnFamilyOptions>(its.options);
     return family.release();
   }
 
@@ -448,24 +459,17 @@ class DB {
           return NewHandle(plain);
         }));
   }
-  // If the key is found, calls `take` with its value and the value's owner.
-  template <typename Take>
-  Status Read(const ReadOptions& options, Family* family, const Slice& key,
-              Take take) {
-    char* error = nullptr;
-    lissom_c::Owner<rocksdb_pinnableslice_t> pinned(
-        WithHandle(options,
-                   [&](auto* handle) {
-                     return rocksdb_get_pinned_cf(
-                         db_, handle, lissom_c::In(family), key.data(),
-                         key.size(), &error);
-                   }),
-        rocksdb_pinnableslice_destroy);
-    if (!pinned) return error ? lissom_c::StatusOf(error) : Status::NotFound();
-    size_t size = 0;
-    const char* const bytes = rocksdb_pinnableslice_value(pinned.get(), &size);
-    take(Slice(bytes, size), pinned);
-    return Status::OK();
+  static Status Missing(char* error) {
+    return error == nullptr ? Status::NotFound() : lissom_c::StatusOf(error);
+  }
+  static bool Assign(void* value, const char* bytes, size_t size) {
+    return lissom_c::Guarded(false, [&] {
+      std::string& text = *static_cast<std::string*>(value);
+      // A new string takes fewer instructions than one that has to grow.
+      size > text.capacity() ? text = std::string(bytes, size)
+                             : text.assign(bytes, size);
+      return true;
+    });
   }
   // Calls `take` with the index and the value of each key, found or not.
   template <typename Take>
@@ -487,8 +491,7 @@ class DB {
     });
     for (size_t i = 0; i < count; ++i) {
       const Text value(results[i], Free);
-      statuses[i] = lissom_c::StatusOf(results[count + i]);
-      if (!value && statuses[i].ok()) statuses[i] = Status::NotFound();
+      statuses[i] = value ? Status::OK() : Missing(results[count + i]);
       take(i, value ? Slice(value.get(), sizes[count + i]) : Slice());
     }
   }
@@ -500,9 +503,7 @@ class DB {
   lissom_c::ReadHandles read_handles_;
   lissom_c::WriteHandles write_handles_;
   std::atomic<size_t> snapshots_{0};
-  mutable std::mutex mutex_;
-  // By the id of the family, and guarded by mutex_.
-  std::map<uint32_t, ColumnFamilyOptions> family_options_;
+  mutable std::mutex mutex_;  // It guards the options in the family handles.
 };
 
 // Releases its snapshot when it is destroyed.

@@ -28,6 +28,7 @@ class ColumnFamilyHandle final {
   friend class DB;
   std::string name_;
   const Comparator* order_ = nullptr;
+  std::shared_ptr<ColumnFamilyOptions> options_;  // SetOptions changes them.
 };
 
 namespace lissom_c {

@@ -9,7 +9,8 @@ echo "LISSOM_SEED=$seed"
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 mkdir "$scratch/rocksdb" "$scratch/lissom"
-"$1" "$scratch/rocksdb" "$seed" 5000 >"$scratch/rocksdb.txt"
+# RocksDB 7.8 leaks a compaction filter whenever it opens a database with a TTL.
+ASAN_OPTIONS=${ASAN_OPTIONS:-}:detect_leaks=0 "$1" "$scratch/rocksdb" "$seed" 5000 >"$scratch/rocksdb.txt"
 "$2" "$scratch/lissom" "$seed" 5000 >"$scratch/lissom.txt"
 if [[ ! -e $scratch/rocksdb/db/IDENTITY ]] || ! grep -q lissom "$scratch/lissom/db/OPTIONS"; then
   echo "a program has used the wrong library" >&2

@@ -370,7 +370,8 @@ class Session {
     const Status walked = batch.Iterate(&handler);
     if (!walked.IsCorruption()) Print("iterate", walked);
     rdb::WriteBatch copy(batch.Data());
-    Print("write", db_->Write(Writing(), OneIn(2) ? &batch : &copy));
+    const rdb::WriteOptions options = Writing();
+    Print("write", db_->Write(options, OneIn(2) ? &batch : &copy));
     batch.Clear();
     Print("cleared", batch.Count(), batch.Data());
   }

@@ -83,7 +83,7 @@ TEST_F(CppApi, AMergeThatThrowsFailsAndAFilterThatThrowsKeepsTheValue) {
 }
 
 TEST_F(CppApi, AKeyForWhichTheComparatorThrowsIsNotWritten) {
-  static const struct final : rocksdb::Comparator {
+  static const struct Picky final : rocksdb::Comparator {
     const char* Name() const override { return "Picky"; }
     int Compare(const Slice& a, const Slice& b) const override {
       if (a == "bad" || b == "bad") throw std::runtime_error("compare");
