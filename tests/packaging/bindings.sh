@@ -18,13 +18,14 @@ shown_by() { nm -D --defined-only "$1" | cut -d ' ' -f 3; }
 
 prefix=$scratch/prefix
 cmake --install "$build" --prefix "$prefix" --component rocksdb >/dev/null
-library=$(find "$prefix" -name liblissom-rocksdb.so.1)
+library=$(find "$prefix" -type f -name liblissom-rocksdb.so.1)
 libdir=${library%/*}
 [[ ! -e $libdir/librocksdb.so && ! -e $prefix/include/rocksdb ]] ||
   fail "a linker could take the library for RocksDB"
-declared=$(grep -oE '\brocksdb_\w+\(' "$prefix/include/lissom-rocksdb/rocksdb/c.h" | tr -d '(' | sort -u)
+declared=$(grep -ohE '\brocksdb_\w+\(' "$prefix"/include/lissom-rocksdb/rocksdb/{c.h,lissom/calls.h} |
+  tr -d '(' | sort -u)
 [[ $(shown_by "$library" | sort) == "$declared" ]] ||
-  fail "the library does not show exactly the functions of its header"
+  fail "the library does not show exactly the functions of its headers"
 cc -Wall -Wextra -Werror "$source/benchmarks/bindings/c_program.c" -o "$scratch/c_program" \
   "-I$prefix/include/lissom-rocksdb" "-L$libdir/lissom-rocksdb" -lrocksdb
 LD_LIBRARY_PATH=$libdir "$scratch/c_program" "$scratch/db" 1000 >/dev/null
@@ -36,6 +37,7 @@ for _ in 1 2 3; do # Each run opens what the exit before has left.
     fail "a program cannot unload the library, or exit with open databases"
 done
 printf '  %-50s %d functions\n' 'liblissom-rocksdb.so.1 runs, and shows' "$(wc -l <<<"$declared")"
+"$source/tests/packaging/rocksdb_prefix.sh" "$prefix" "$scratch/cpp"
 
 [[ $(shown_by "$build/src/python/lissom/_core.abi3.so") == PyInit__core ]] ||
   fail "the Python module shows more than its entry"
