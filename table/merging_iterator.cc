@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <cstring>
 #include <string_view>
+#include <typeinfo>
 #include <utility>
 
 #include "util/check.h"
@@ -343,9 +344,11 @@ std::unique_ptr<InternalIterator> NewMergingIterator(
 }
 
 size_t SourceOfEntry(const InternalIterator& merged) {
-  const auto* merge = dynamic_cast<const MergingIterator*>(&merged);
-  // If `merged` is no merge, it is the only source.
-  return merge == nullptr ? 0 : merge->source();
+  // If `merged` is no merge, it is the only source. Compactions ask for each
+  // entry, and a dynamic_cast would be much slower.
+  return typeid(merged) == typeid(MergingIterator)
+             ? static_cast<const MergingIterator&>(merged).source()
+             : 0;
 }
 
 bool SkipSources(InternalIterator& merged, size_t first,

@@ -38,6 +38,9 @@ enum Tag : uint64_t {
   kHasLongKeys = 41,
   kPackedValues = 43,  // For each dictionary two offsets and its size.
   kHasWriteTimes = 44,
+  kPartialBefore = 51,  // For each table three varints.
+  kUnreached = 52,      // For each table a varint.
+  kPartialAfter = 53,   // As kPartialBefore.
 };
 
 constexpr uint64_t kFixedLengthExtractor = 1;
@@ -86,6 +89,42 @@ void PutReplaced(std::string* to, const std::vector<ReplacedTable>& tables) {
     AppendFixed64(&field, table.id.low);
   }
   PutBytes(to, kReplaces, field);
+}
+
+void PutPartial(std::string* to, uint64_t tag,
+                const std::vector<PartialTable>& tables) {
+  std::string field;
+  for (const PartialTable& table : tables) {
+    for (const uint64_t number : {table.number, table.steps, table.entries})
+      AppendVarint64(&field, number);
+  }
+  if (!field.empty()) PutBytes(to, tag, field);
+}
+
+void PutStepNotes(std::string* to, const StepNotes& notes) {
+  PutPartial(to, kPartialBefore, notes.before);
+  std::string field;
+  for (const uint64_t number : notes.unreached) AppendVarint64(&field, number);
+  if (!field.empty()) PutBytes(to, kUnreached, field);
+  PutPartial(to, kPartialAfter, notes.after);
+}
+
+bool GetPartial(std::string_view bytes, std::vector<PartialTable>* tables) {
+  for (Decoder in(bytes); !in.empty();) {
+    PartialTable& table = tables->emplace_back();
+    if (!in.ReadVarint64(&table.number) || !in.ReadVarint64(&table.steps) ||
+        !in.ReadVarint64(&table.entries)) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool GetNumbers(std::string_view bytes, std::vector<uint64_t>* numbers) {
+  for (Decoder in(bytes); !in.empty();) {
+    if (!in.ReadVarint64(&numbers->emplace_back())) return false;
+  }
+  return true;
 }
 
 void PutDictionaries(std::string* to,
@@ -242,6 +281,12 @@ std::optional<bool> GetProperty(uint64_t tag, std::string_view field,
              GetDictionaries(field, &to->value_dictionaries);
     case kHasWriteTimes:
       return GetFlag(field, &to->has_write_times);
+    case kPartialBefore:
+      return GetPartial(field, &to->step.before);
+    case kUnreached:
+      return GetNumbers(field, &to->step.unreached);
+    case kPartialAfter:
+      return GetPartial(field, &to->step.after);
     default:
       return std::nullopt;
   }
@@ -283,6 +328,7 @@ void TableProperties::AppendTo(std::string* to) const {
   if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
   if (codec == Codec::kPacked) PutDictionaries(to, value_dictionaries);
   if (has_write_times) PutNumber(to, kHasWriteTimes, 1);
+  PutStepNotes(to, step);
 }
 
 std::optional<BlockHandle> TableProperties::SpareDictionary() const {

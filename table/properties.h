@@ -7,6 +7,7 @@
 #ifndef LISSOM_TABLE_PROPERTIES_H_
 #define LISSOM_TABLE_PROPERTIES_H_
 
+#include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -27,6 +28,26 @@ struct ReplacedTable {
   uint64_t number = 0;
   FileId id = {};
   friend bool operator==(const ReplacedTable&, const ReplacedTable&) = default;
+};
+
+// A table of which compactions have replaced only the first entries. It is not
+// described by a key, because that key may have to be erased later.
+struct PartialTable {
+  uint64_t number = 0;
+  uint64_t steps = 0;    // How many steps have ended inside the table.
+  uint64_t entries = 0;  // So many entries at the end of its file are left.
+  friend auto operator<=>(const PartialTable&, const PartialTable&) = default;
+};
+
+// Tells a repair which of the tables in `replaces` may have stayed, because
+// the compaction ran in steps.
+struct StepNotes {
+  // The numbers of those that begin after this table.
+  std::vector<uint64_t> unreached = {};
+  // All partial tables of the column family when the step began.
+  std::vector<PartialTable> before = {};
+  // Only in the last table of a step: the tables inside which it has ended.
+  std::vector<PartialTable> after = {};
 };
 
 // The two copies of a dictionary of packed values.
@@ -61,6 +82,7 @@ struct TableProperties {
   uint64_t prefix_length = 0;
   // For repairs. TableReader does not keep them.
   std::vector<ReplacedTable> replaces = {};
+  StepNotes step = {};
   bool external = false;  // Written by SstFileWriter.
   // For repairs: no table that counts has older versions of its keys. Set only
   // if sequences were raised.

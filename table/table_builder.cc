@@ -60,6 +60,9 @@ class TableBuilderImpl final : public TableBuilder {
     properties_.blob_files.assign(uses.begin(), uses.end());
   }
   void SetHasWriteTimes() override { properties_.has_write_times = true; }
+  void SetStepNotes(const StepNotes& notes) override {
+    properties_.step = notes;
+  }
   absl::StatusOr<TableSummary> Finish(
       const std::optional<EndLimit>& largest_limit) override;
   uint64_t EstimatedFileSize() const override;

@@ -130,6 +130,8 @@ class TableBuilder {
   virtual void SetBlobFiles(std::span<const BlobUse> /*uses*/) {}
   // Sets TableProperties::has_write_times. Call it before Finish.
   virtual void SetHasWriteTimes() {}
+  // Sets TableProperties::step. Call it before Finish.
+  virtual void SetStepNotes(const StepNotes& /*notes*/) {}
 
   // Writes the rest, syncs and closes the file. The caller must sync the
   // directory. `largest_limit` is the limit for the largest end (table_ends.h).

@@ -12,6 +12,7 @@
 #include "table/block/filter_places.h"
 #include "table/block/index_block.h"
 #include "table/block_fetcher.h"
+#include "table/bounded_iterator.h"
 #include "table/format/format.h"
 #include "table/indexed_table.h"
 #include "table/properties.h"
@@ -19,6 +20,7 @@
 #include "table/table_verifier.h"
 #include "util/check.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/guarded.h"
 #include "util/memory/prefetch.h"
 #include "util/status_macros.h"
@@ -73,6 +75,8 @@ class TableReaderImpl final : public IndexedTable {
       PointResult* result, std::optional<BlockHandle>* missing) const;
   std::unique_ptr<InternalIterator> NewIterator(
       const TableReadOptions& options) const override {
+    if (compacted_bytes_ != 0) [[unlikely]]
+      return std::make_unique<BoundedIterator>(index_, options, first_key_);
     return std::make_unique<TableIterator>(index_, options);
   }
   absl::StatusOr<uint64_t> ApproximateOffset(
@@ -85,7 +89,8 @@ class TableReaderImpl final : public IndexedTable {
                         .properties = properties_,
                         .footer = footer_,
                         .range_deletes = range_deletes_,
-                        .trimmed_bytes = trimmed_bytes_},
+                        .trimmed_bytes = trimmed_bytes_,
+                        .is_partial = compacted_bytes_ != 0},
                        options, may_go_on);
   }
   void EraseBlocks() const override {
@@ -140,6 +145,8 @@ class TableReaderImpl final : public IndexedTable {
   TableProperties properties_;
   TableRangeDeletes range_deletes_;
   uint64_t trimmed_bytes_ = 0;
+  uint64_t compacted_bytes_ = 0;
+  std::string first_key_;  // Only with compacted_bytes_.
 };
 
 // Reads the last `size` bytes of the file into `tail`.
@@ -190,6 +197,7 @@ absl::Status TableReaderImpl::LoadProperties(Tail* tail) {
     return fetcher_.Error(footer_.properties.offset, flaw);
   }
   properties_.replaces = std::vector<ReplacedTable>();  // Frees their memory.
+  properties_.step = {};
   const std::string_view ours = fetcher_.order().comparator().Name();
   if (properties_.comparator == ours) return absl::OkStatus();
   return absl::InvalidArgumentError(
@@ -341,7 +349,10 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
   }
   LISSOM_RETURN_IF_ERROR(LoadProperties(&tail));
   trimmed_bytes_ = options.trimmed_bytes;
-  if (trimmed_bytes_ != 0) range_deletes_.IgnoreBefore(options.first_key);
+  compacted_bytes_ = options.compacted_bytes;
+  if (compacted_bytes_ != 0) first_key_ = options.first_key;
+  if ((trimmed_bytes_ | compacted_bytes_) != 0)
+    range_deletes_.IgnoreBefore(options.first_key);
   if (options.global_sequence != 0) {
     fetcher_.SetSequenceShift(options.global_sequence -
                               properties_.largest_sequence);
@@ -356,7 +367,7 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
 [[gnu::cold]] absl::StatusOr<uint64_t> TableReaderImpl::ApproximateOffset(
     const InternalKeyView& target, const TableReadOptions& options) const {
   const uint32_t p = top_->Find(target, fetcher_.order());
-  if (p == top_->count()) return used_bytes();
+  if (p == top_->count()) return used_bytes() - compacted_bytes_;
   Ref<const IndexBlock> partition;
   LISSOM_RETURN_IF_ERROR(index_.Partition(p, options, &partition));
   const uint32_t b = partition->Find(target, fetcher_.order());
@@ -370,15 +381,17 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
         top_->handle(p).offset,
         {.what = "index partition points to a block outside the data"});
   }
-  return static_cast<uint64_t>(static_cast<double>(offset - trimmed_bytes_) /
-                               static_cast<double>(data_end - trimmed_bytes_) *
-                               static_cast<double>(used_bytes()));
+  const double share = static_cast<double>(offset - trimmed_bytes_) /
+                       static_cast<double>(data_end - trimmed_bytes_);
+  return Excess(
+      static_cast<uint64_t>(share * static_cast<double>(used_bytes())),
+      compacted_bytes_);
 }
 
 bool TableReaderImpl::IsCachedAt(uint64_t offset) const {
   // Assumes that all partitions have the same size, and all their blocks, too.
-  double place =
-      static_cast<double>(offset) / static_cast<double>(used_bytes());
+  double place = static_cast<double>(offset + compacted_bytes_) /
+                 static_cast<double>(used_bytes());
   const auto choose = [&place](const IndexBlock& index) {
     place *= index.count();
     const uint32_t i =

@@ -62,6 +62,10 @@ struct TableReaderOptions {
   // Not 0: the table was trimmed (table/FORMAT.md). So many bytes at the start
   // of the file are not read, and it has nothing before `first_key`.
   uint64_t trimmed_bytes = 0;
+  // Not 0: about so many further bytes have entries before `first_key`.
+  // Iterators and range deletes ignore these keys, and the caller must not look
+  // one of them up.
+  uint64_t compacted_bytes = 0;
   std::string_view first_key = {};  // Needed only during Open.
   // Counts the lookups in the cache. Null: the reader has its own.
   std::shared_ptr<TableCounters> counters = nullptr;

@@ -85,6 +85,8 @@ class Verifier {
       next_at = EndOf(top.handle(p));
       Ref<const IndexBlock> partition;
       LISSOM_RETURN_IF_ERROR(index_.Partition(p, options_, &partition));
+      if (p == 0 && is_trimmed() && table_.is_partial)
+        next_data_ = std::max(next_data_, partition->handle(0).offset);
       LISSOM_RETURN_IF_ERROR(VisitPartition(*partition, may_go_on));
       // Keys after the last separator of a partition belong to the next one. So
       // this separator must be the same as the one in the top index.
@@ -119,8 +121,9 @@ class Verifier {
       return fetcher_.Error(EndOf(footer.properties),
                             {.what = "bytes that no block covers"});
     }
-    return is_trimmed() ? table_.range_deletes.FetchAll(options_).status()
-                        : CheckProperties();
+    return is_trimmed() || table_.is_partial
+               ? table_.range_deletes.FetchAll(options_).status()
+               : CheckProperties();
   }
 
   const EntryCounts& counts() const { return counts_; }

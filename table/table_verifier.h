@@ -27,6 +27,9 @@ struct OpenedTable {
   const TableRangeDeletes& range_deletes;
   // Not 0: the properties count entries that are gone, and are not checked.
   uint64_t trimmed_bytes = 0;
+  // Its range deletes were cut at its first key, so the properties are not
+  // checked either. If it is also trimmed, its index may begin later.
+  bool is_partial = false;
 };
 
 // See TableReader::Verify.

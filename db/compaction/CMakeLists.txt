@@ -7,7 +7,6 @@ lissom_library(compaction
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
-    copy_guard.cc
     dead_tables.cc
     fit_plan.cc
     front_deletes.cc
@@ -23,6 +22,7 @@ lissom_library(compaction
     shortcuts.cc
     skipped_range.cc
     space_rules.cc
+    steps.cc
     table_trim.cc
   DEPS lissom::output lissom::memtable lissom::version lissom::filename
     lissom::table lissom::util)

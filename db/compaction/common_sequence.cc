@@ -15,7 +15,6 @@ bool IsOutside(const CompactionPlan& step, const KeySpan& range,
   const KeyOrder& order = step.version->order();
   return table.EndsBefore(order, range.begin) ||
          order.CompareUser(table.smallest.user_key, range.end) > 0 ||
-         (step.begin.has_value() && table.EndsBefore(order, *step.begin)) ||
          (step.end.has_value() &&
           order.CompareUser(table.smallest.user_key, *step.end) >= 0);
 }
@@ -23,13 +22,10 @@ bool IsOutside(const CompactionPlan& step, const KeySpan& range,
 }  // namespace
 
 SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
-                                const ColumnFamilyOptions& options,
                                 const Version& current, SequenceNumber flushed,
                                 Version::Level retired) {
   // CompactRange tells the old tables of level 0 by their smallest sequences.
-  // What a filter changes in a step must stay hidden until the last step.
   if (plan.is_only_an_edit() || plan.output_level == 0 ||
-      (plan.is_step() && options.compaction_filter_factory != nullptr) ||
       !IsWorthRaising(plan.input_entries())) {
     return 0;
   }

@@ -4,7 +4,6 @@
 
 #include "db/compaction/compaction.h"
 #include "db/version/version.h"
-#include "lissom/options.h"
 
 namespace lissom {
 
@@ -15,7 +14,6 @@ namespace lissom {
 // `retired` are tables that were above, and whose files still exist. A repair
 // may take them in place of their successors, which have higher sequences.
 SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
-                                const ColumnFamilyOptions& options,
                                 const Version& current, SequenceNumber flushed,
                                 Version::Level retired = {});
 

@@ -45,31 +45,20 @@ bool LeavesTables(const CompactionPlan& plan) {
 }
 
 // Are `taken` the tables of `level` that the plan must merge with the tables
-// `above`? False also if one of those extends beyond an end of the step.
+// `above`? Those of a later step may begin before them. None may extend beyond
+// its end.
 bool TakesOverlapped(const CompactionPlan& plan, const Version::Level& above,
                      int level, const Version::Level& taken) {
-  Version::Level tables = Within(*plan.version, level, above);
   const KeyOrder& order = plan.version->order();
-  const auto begins_before = [&order](const TableMetadata& table,
-                                      const std::optional<std::string>& key) {
-    return key.has_value() &&
-           order.CompareUser(table.smallest.user_key, *key) < 0;
-  };
-  const auto ends_before = [&order](const TableMetadata& table,
-                                    const std::optional<std::string>& key) {
-    return key.has_value() && table.EndsBefore(order, *key);
-  };
-  bool is_cut = false;
-  std::erase_if(tables, [&](const auto& each) {
-    const TableMetadata& table = each->meta();
-    is_cut =
-        is_cut ||
-        begins_before(table, plan.begin) != ends_before(table, plan.begin) ||
-        begins_before(table, plan.end) != ends_before(table, plan.end);
-    return begins_before(table, plan.begin) ||
-           (plan.end.has_value() && !begins_before(table, plan.end));
+  KeySpan span = RangeOf(order, above);
+  if (plan.begin.has_value()) span.begin = *plan.begin;
+  Version::Level tables = plan.version->Overlapping(level, span);
+  std::erase_if(tables, [&](const auto& table) {
+    return plan.end.has_value() &&
+           order.CompareUser(table->meta().smallest.user_key, *plan.end) >= 0;
   });
-  return !is_cut && tables == taken;
+  return tables == taken && (!plan.end.has_value() || taken.empty() ||
+                             taken.back()->meta().EndsBefore(order, *plan.end));
 }
 
 bool TakesOverlapped(const CompactionPlan& plan) {
@@ -99,7 +88,7 @@ absl::Status Broken(const CompactionPlan& plan, absl::string_view what) {
 
 // Checks a plan whose tables stay in their level.
 absl::Status CheckStay(const CompactionPlan& plan) {
-  if (plan.moves() || plan.is_step() || !plan.overlapping.empty()) {
+  if (plan.moves() || !plan.overlapping.empty()) {
     return Broken(plan, "stays in its level, and would move or merge");
   }
   if (plan.removes()) {
@@ -157,12 +146,17 @@ KeySpan CompactionPlan::span() const {
   return RangeOf(version->order(), tables());
 }
 
-std::vector<Version::Tables> CompactionPlan::input_runs() const {
-  if (start_level > 0) return {inputs};
-  std::vector<Version::Tables> runs;
-  runs.reserve(inputs.size());
-  for (const auto& table : inputs) runs.emplace_back(&table, 1);
-  return runs;
+std::vector<std::pair<int, Version::Tables>> CompactionPlan::runs() const {
+  std::vector<std::pair<int, Version::Tables>> all;
+  const auto add = [&all](int level, Version::Tables tables) {
+    const size_t count = level == 0 ? 1 : tables.size();
+    for (; !tables.empty(); tables = tables.subspan(count))
+      all.emplace_back(level, tables.first(count));
+  };
+  add(start_level, inputs);
+  add(output_level - 1, Version::Tables(overlapping).first(passed));
+  add(output_level, Version::Tables(overlapping).subspan(passed));
+  return all;
 }
 
 uint64_t CompactionPlan::input_bytes() const {
@@ -232,7 +226,7 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
   if (!TakesOverlapped(plan)) {
     return Broken(plan, "does not take what it overlaps in the output level");
   }
-  if (plan.moves() && (plan.is_step() || !plan.overlapping.empty() ||
+  if (plan.moves() && (plan.end.has_value() || !plan.overlapping.empty() ||
                        ShareKeys(*plan.version, plan.inputs))) {
     return Broken(plan, "moves tables that it would have to merge");
   }

@@ -26,10 +26,7 @@
 //             (hidden_bytes.h). It has no edit, and does not count as a
 //             compaction.
 //
-// A plan of the first kind can run in steps (fit_plan.h). Each step is a plan
-// of its own that merges a range of keys, and it is installed before the next
-// step begins. The inputs leave their level with the last step. Until then the
-// merged entries are in both levels, which does not change what reads find.
+// Plans of the first two kinds run in steps (steps.h), each a plan of its own.
 // The step of a shortcut (shortcuts.h) passes the base level: it merges all
 // tables that this level has in its range, too, and writes into the next one.
 #ifndef LISSOM_DB_COMPACTION_COMPACTION_H_
@@ -42,6 +39,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -82,17 +80,12 @@ struct CompactionPlan {
   Version::Level inputs;        // Tables of the start level, in its order.
   Version::Level overlapping;   // Tables of the output level, in its order.
   Version::Level grandparents;  // Tables of the next level, within the range.
-  bool skips_filter = false;    // As if a snapshot saw all values.
   TableCuts cuts;
 
-  // A step merges only the user keys from `begin` on and before `end`. nullopt:
-  // no limit on that side. The last step has no `end`.
+  // The user key at which the last step has ended, and the one at which this
+  // step ends at the latest. nullopt: there is no such step, or no limit.
   std::optional<std::string> begin;
   std::optional<std::string> end;
-  uint64_t merged_entries = 0;  // Input entries that earlier steps have read.
-  // In earlier steps a filter has changed values above this sequence. Reads see
-  // that when the last step removes the inputs.
-  SequenceNumber filtered_above = kMaxSequence;
 
   // A range of keys that is compacted into the level below the output level.
   struct Shortcut {
@@ -136,16 +129,15 @@ struct CompactionPlan {
   bool measures() const { return kind == Kind::kMeasure; }
   // True if the plan reads and writes no tables.
   bool is_only_an_edit() const { return moves() || removes(); }
-  bool is_step() const { return begin.has_value() || end.has_value(); }
   // Returns the level of overlapping[index].
   int LevelOfOverlapping(size_t index) const {
     return index < passed ? output_level - 1 : output_level;
   }
   Version::Level tables() const;  // `inputs`, then `overlapping`.
   KeySpan span() const;           // Of these tables.
-  // The sorted runs of the inputs: each table of level 0 is one, and all tables
-  // of a deeper level together are one.
-  std::vector<Version::Tables> input_runs() const;
+  // The sorted runs of these tables, with their levels: each table of level 0
+  // is one, and all tables of a deeper level together are one.
+  std::vector<std::pair<int, Version::Tables>> runs() const;
   // Of inputs and overlapping. For a trim: about what it takes off its input.
   uint64_t input_bytes() const;
   uint64_t input_entries() const;     // Of inputs and overlapping.
@@ -168,9 +160,8 @@ inline constexpr TableReadOptions kCompactionReads = {
 // Why a plan has ended without its edit, although nothing has failed.
 enum class Deferral : char {
   kNone,
-  kNewSnapshot,  // A snapshot sees values that the filter has changed.
-  kTrimWaits,    // The trim may be possible as soon as files are removed.
-  kNoTrim,       // It will probably stay impossible.
+  kTrimWaits,  // The trim may be possible as soon as files are removed.
+  kNoTrim,     // It will probably stay impossible.
 };
 // The kCancelled with which such a plan ends, and the way back.
 absl::Status Deferred(Deferral why, const std::string& message);

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/compaction/copy_guard.h"
 #include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
@@ -25,84 +24,17 @@
 #include "lissom/compaction_filter.h"
 #include "table/merging_iterator.h"
 #include "util/binding_filter.h"
+#include "util/excess.h"
 #include "util/status_macros.h"
 #include "util/threads/thread_pool.h"
 
 namespace lissom {
 namespace {
 
-// Counts the entries before `end` that a forward scan visits. If the scan seeks
-// back, for merge operands, it counts no entry twice.
-class CountingIterator final : public InternalIterator {
- public:
-  CountingIterator(const KeyOrder& order,
-                   std::unique_ptr<InternalIterator> base,
-                   std::optional<std::string_view> end, uint64_t& count)
-      : order_(order), base_(std::move(base)), end_(end), count_(count) {}
-
-  void SeekToFirst() override {
-    base_->SeekToFirst();
-    Count();
-  }
-  void Seek(const InternalKeyView& target) override {
-    if (base_->Valid() && !counted_.has_value()) counted_.emplace(base_->key());
-    base_->Seek(target);
-    Count();
-  }
-  void Next() override {
-    base_->Next();
-    Count();
-  }
-  void SeekToLast() override { base_->SeekToLast(); }
-  void SeekForPrev(const InternalKeyView& target) override {
-    base_->SeekForPrev(target);
-  }
-  void Prev() override { base_->Prev(); }
-  bool NextEntry(InternalEntry* entry) override {
-    Next();
-    return base_->Current(entry);
-  }
-  bool Valid() const override { return base_->Valid(); }
-  InternalKeyView key() const override { return base_->key(); }
-  std::string_view value() const override { return base_->value(); }
-  absl::Status status() const override { return base_->status(); }
-  absl::Status LoadValue(std::string_view* value) override {
-    return base_->LoadValue(value);
-  }
-  const CompressedValue* compressed_value() const override {
-    return base_->compressed_value();
-  }
-
- private:
-  void Count() {
-    if (!base_->Valid() ||
-        (end_.has_value() &&
-         order_.CompareUser(base_->key().user_key, *end_) >= 0)) {
-      has_ended_ = true;
-    }
-    if (has_ended_ || (counted_.has_value() &&
-                       order_.Compare(base_->key(), counted_->view()) <= 0)) {
-      return;
-    }
-    counted_.reset();
-    ++count_;
-  }
-
-  const KeyOrder& order_;
-  const std::unique_ptr<InternalIterator> base_;
-  const std::optional<std::string_view> end_;
-  uint64_t& count_;
-  std::optional<InternalKey> counted_;  // After a seek back: the last one.
-  bool has_ended_ = false;              // All entries are counted.
-};
-
 // Returns an iterator over all entries of the plan's tables, in order. Each
-// sorted run is a source of its own. If the plan is a step,
-// `overlapping_entries` counts the entries before `cut` that come from
-// `overlapping`.
-std::unique_ptr<InternalIterator> NewInputIterator(
-    const CompactionPlan& plan, bool keeps_compressed,
-    std::optional<std::string_view> cut, uint64_t& overlapping_entries) {
+// sorted run is a source of its own.
+std::unique_ptr<InternalIterator> NewInputIterator(const CompactionPlan& plan,
+                                                   bool keeps_compressed) {
   const TableReadOptions options = {.verify_checksums = true,
                                     .fill_cache = false,
                                     .readahead_bytes = plan.readahead_bytes,
@@ -111,42 +43,84 @@ std::unique_ptr<InternalIterator> NewInputIterator(
                                     .io = kCompactionReads.io};
   const KeyOrder& order = plan.version->order();
   std::vector<std::unique_ptr<InternalIterator>> sources;
-  for (const Version::Tables run : plan.input_runs()) {
+  for (const auto& [level, run] : plan.runs())
     sources.push_back(NewLevelIterator(order, run, options));
-  }
-  const Version::Tables overlapping = plan.overlapping;
-  for (const Version::Tables tables :
-       {overlapping.first(plan.passed), overlapping.subspan(plan.passed)}) {
-    if (tables.empty()) continue;
-    sources.push_back(NewLevelIterator(order, tables, options));
-    if (plan.is_step()) {
-      sources.back() = std::make_unique<CountingIterator>(
-          order, std::move(sources.back()), cut, overlapping_entries);
-    }
-  }
   return NewMergingIterator(order, std::move(sources));
 }
 
-VersionEdit EditOf(const CompactionPlan& plan,
-                   std::vector<TableMetadata> tables) {
-  VersionEdit edit;
-  for (const auto& table : plan.inputs) {
-    if (plan.end.has_value()) break;  // The last step removes them.
-    edit.removed.push_back({.level = plan.start_level,
-                            .number = table->meta().number,
-                            .family = table->meta().family});
+// Returns what is left of a table from `end` on, after a step has read `read`.
+absl::StatusOr<TableMetadata> RestOf(const KeyOrder& order,
+                                     const TableFile& table,
+                                     const std::string& end,
+                                     SourceCounts read) {
+  TableMetadata rest = table.meta();
+  // This is the kind that sorts first.
+  rest.smallest = {
+      end, PackTrailer(rest.largest_sequence, EntryKind::kPutWithExpiry)};
+  LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table.Pin(kCompactionReads));
+  LISSOM_ASSIGN_OR_RETURN(
+      const uint64_t offset,
+      pin->ApproximateOffset({end, kBeforeAllVersions}, kCompactionReads));
+  const uint64_t bytes = std::max<uint64_t>(
+      std::min(offset, rest.size - rest.tail_size), rest.is_partial() ? 0 : 1);
+  const double share = static_cast<double>(read.entries) /
+                       static_cast<double>(std::max<uint64_t>(rest.entries, 1));
+  for (uint64_t* estimate :
+       {&rest.raw_key_bytes, &rest.raw_value_bytes, &rest.old_version_bytes}) {
+    *estimate -= static_cast<uint64_t>(share * static_cast<double>(*estimate));
   }
-  for (size_t i = 0; i < plan.overlapping.size(); ++i) {
-    const TableMetadata& table = plan.overlapping[i]->meta();
-    edit.removed.push_back({.level = plan.LevelOfOverlapping(i),
-                            .number = table.number,
-                            .family = table.family});
+  rest.size -= bytes;
+  rest.tail_size = std::min(rest.tail_size, rest.size);
+  rest.compacted_bytes += bytes;
+  ++rest.steps;
+  rest.entries -= read.entries;
+  rest.tombstones =
+      std::min(Excess(rest.tombstones, read.tombstones), rest.entries);
+  rest.merge_operands = Excess(rest.merge_operands, read.merge_operands);
+  for (BlobUse& use : rest.blob_files)
+    use.bytes -= read.blob_bytes[use.file.number];
+  std::erase_if(rest.blob_files,
+                [](const BlobUse& use) { return use.bytes == 0; });
+  rest.blob_bytes = BlobBytesOf(rest.blob_files);
+  for (Cover& cover : rest.covers) {
+    if (order.CompareUser(cover.begin, end) < 0) cover.begin = end;
   }
-  for (TableMetadata& table : tables) {
-    edit.added.push_back(
-        {.level = plan.output_level, .table = std::move(table)});
+  std::erase_if(rest.covers, [&](const Cover& cover) {
+    return order.CompareUser(cover.begin, cover.end) >= 0;
+  });
+  return rest;
+}
+
+// Takes the keys before result.end out of a sorted run, from which the merge
+// has read `read`. If that differs from the manifest, entries were lost.
+absl::Status RemoveMerged(const KeyOrder& order, int level, Version::Tables run,
+                          SourceCounts read, CompactionResult& result) {
+  const std::optional<std::string>& end = result.end;
+  for (const TablePtr& table : run) {
+    const TableMetadata& meta = table->meta();
+    if (end.has_value() && order.CompareUser(meta.smallest.user_key, *end) >= 0)
+      break;
+    result.edit.removed.push_back({level, meta.number, meta.family});
+    result.read_bytes += meta.size;
+    if (end.has_value() && !meta.EndsBefore(order, *end)) {
+      if (read.entries > meta.entries)
+        return CheckEntriesRead(read.entries, meta.entries);
+      LISSOM_ASSIGN_OR_RETURN(TableMetadata rest,
+                              RestOf(order, *table, *end, std::move(read)));
+      result.read_bytes -= rest.size;
+      result.edit.added.push_back({level, std::move(rest)});
+      return absl::OkStatus();
+    }
+    if (read.entries < meta.entries)
+      return CheckEntriesRead(read.entries, meta.entries);
+    read.Subtract(meta);
   }
-  return edit;
+  return CheckEntriesRead(read.entries, 0);
+}
+
+PartialTable PartialTableOf(const TableMetadata& table) {
+  return {
+      .number = table.number, .steps = table.steps, .entries = table.entries};
 }
 
 // Returns the creation time of the oldest input. The new tables get it, because
@@ -160,11 +134,12 @@ uint64_t OldestCreationTime(const CompactionPlan& plan) {
   return oldest;
 }
 
-// Returns the tables that EditOf removes, by ascending number.
+// Returns the tables that the edit may remove, by ascending number. A repair
+// recognises a trim by its link instead.
 std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
   std::vector<ReplacedTable> replaced;
-  for (const auto& table :
-       plan.end.has_value() ? plan.overlapping : plan.tables()) {
+  if (plan.kind == CompactionPlan::Kind::kTrim) return replaced;
+  for (const auto& table : plan.tables()) {
     replaced.push_back(
         {.number = table->meta().number, .id = table->meta().id});
   }
@@ -255,17 +230,22 @@ class Merge {
         options_(OutputOptionsOf(deps, input)),
         range_(input.plan.span()),
         cuts_(CutPlan(input.plan, static_cast<size_t>(input.max_parts),
-                      options_.target_bytes)),
+                      options_.target_bytes,
+                      input.step_bytes == 0 ? UINT64_MAX : input.step_bytes)),
         parts_(cuts_.size() + 1) {}
 
   // Returns the result, which is durable. The merge owns its tables until
   // Release.
   absl::StatusOr<CompactionResult> RunAll() {
-    LISSOM_RETURN_IF_ERROR(
-        RunParts(input_.executor, parts_.size(),
-                 [this](size_t part, const std::atomic<bool>& stop) {
-                   return Run(part, stop);
-                 }));
+    LISSOM_RETURN_IF_ERROR(RunParts(
+        input_.executor, parts_.size(),
+        [this](size_t index, const std::atomic<bool>& stop) {
+          absl::Status& status = parts_[index].status;
+          status = Run(index, stop);
+          // An earlier part may still end the step.
+          return index > 0 && absl::IsCancelled(status) ? absl::OkStatus()
+                                                        : status;
+        }));
     return Finish();
   }
   void Release() {
@@ -273,33 +253,53 @@ class Merge {
   }
 
  private:
-  // Merges one part. Call it once for each part, from any thread.
+  struct alignas(64) Part {  // Each thread counts in its own cache line.
+    std::unique_ptr<InputRangeDeletes> ranges;
+    std::unique_ptr<TableOutput> output;  // Null until the part begins.
+    std::vector<SourceCounts> read;       // From each run.
+    OutputResult result;
+    absl::Status status;
+    bool is_cancelled = false;
+
+    absl::Status FinishTables() {
+      LISSOM_RETURN_IF_ERROR(FinishPart(*output, result));
+      return ranges->status();
+    }
+  };
+
+  // Merges one part. Call it once for each part, from any thread. The part that
+  // ends the step leaves its last table open.
   absl::Status Run(size_t index, const std::atomic<bool>& stop) {
     const CompactionPlan& plan = input_.plan;
-    std::optional<std::string_view> cut;
-    if (index < cuts_.size()) cut = cuts_[index];
+    Part& state = parts_[index];
+    const bool is_last = index == cuts_.size();
     const bool copies = CopiesValues(plan, options_);
     const std::unique_ptr<InternalIterator> entries =
-        NewInputIterator(plan, copies, cut, parts_[index].overlapping_entries);
+        NewInputIterator(plan, copies);
     const std::unique_ptr<CompactionFilter> user_filter =
         NewUserFilter(*entries);
-    CopyGuard guard(plan, *entries, user_filter.get());
-    PartInput part = {.entries = *entries,
-                      .begin = plan.begin,
-                      .end = plan.end,
-                      .cancelled =
-                          [&] {
-                            return stop.load(std::memory_order_relaxed) ||
-                                   IsCancelled();
-                          },
-                      .rules = {.expired_by = input_.expired_by,
-                                .expired_earlier = input_.expired_earlier,
-                                .filter = user_filter ? &guard : nullptr,
-                                .newest_snapshot = NewestSnapshot()},
-                      .keeps_compressed = copies};
+    state.read.resize(plan.runs().size());
+    PartInput part = {
+        .entries = *entries,
+        .begin = std::nullopt,
+        .end = plan.end,
+        .cancelled =
+            [&] {
+              return stop.load(std::memory_order_relaxed) || GivesUp(state);
+            },
+        .rules = {.expired_by = input_.expired_by,
+                  .expired_earlier = input_.expired_earlier,
+                  .filter = user_filter.get(),
+                  .newest_snapshot = NewestSnapshot()},
+        .keeps_compressed = copies,
+        .early_end = [&] { return EarlyEndOf(state, is_last); },
+        // The next step needs an input.
+        .last_early_end = RangeOf(plan.version->order(), plan.inputs).end,
+        .sources = state.read};
     if (index > 0) part.begin = cuts_[index - 1];
-    if (cut.has_value()) part.end = cut;
-    InputRangeDeletes ranges(plan, input_.snapshots, part.begin, part.end);
+    if (!is_last) part.end = cuts_[index];
+    state.ranges = std::make_unique<InputRangeDeletes>(plan, input_.snapshots,
+                                                       part.begin, part.end);
     DeeperLevels deeper(plan.version, plan.output_level);
     // A merge within level 0 does not include all older tables, so it must keep
     // the tombstones.
@@ -308,67 +308,98 @@ class Merge {
         plan.output_level == 0
             ? EntryFilter::MayLieDeeper()
             : [&deeper](std::string_view key) { return deeper.MayHold(key); },
-        ranges.all());
+        state.ranges->all());
     OutputOptions options = OptionsOf(part);
-    options.range_deletes = ranges.kept();
-    parts_[index].output =
-        std::make_unique<TableOutput>(deps_, std::move(options));
-    LISSOM_ASSIGN_OR_RETURN(parts_[index].result,
-                            MergePart(part, filter, *parts_[index].output));
-    return ranges.status();
+    options.range_deletes = state.ranges->kept();
+    options.step_notes = [this](const EndLimit& end) { return NotesFor(end); };
+    state.output = std::make_unique<TableOutput>(deps_, std::move(options));
+    LISSOM_RETURN_IF_ERROR(FeedPart(part, filter, *state.output, state.result));
+    return is_last || state.result.early_end.has_value() ? absl::OkStatus()
+                                                         : state.FinishTables();
   }
 
-  // Returns the result of all parts. It is durable then. Call it after the last
-  // part has ended.
+  // A cancelled part has until the next call to end the step, unless it has
+  // written too little to keep.
+  bool GivesUp(Part& part) const {
+    return IsCancelled() &&
+           (std::exchange(part.is_cancelled, true) || input_.step_bytes == 0 ||
+            part.output->weight() <= options_.target_bytes / 256);
+  }
+
+  // The work of later parts would be lost, and a shortcut cannot be continued.
+  EarlyEnd EarlyEndOf(const Part& part, bool is_last) const {
+    if (part.is_cancelled) return EarlyEnd::kAtNextKey;
+    if (!is_last || input_.step_bytes == 0 || input_.plan.passed > 0)
+      return EarlyEnd::kNo;
+    if (input_.should_pause != nullptr && input_.should_pause())
+      return EarlyEnd::kAtNextKey;
+    const uint64_t before_last =
+        Excess(input_.step_bytes, options_.target_bytes);
+    return part.output->weight() >= before_last ? EarlyEnd::kWhenTableIsFull
+                                                : EarlyEnd::kNo;
+  }
+
+  StepNotes NotesFor(const EndLimit& end) const {
+    const Version& version = *input_.plan.version;
+    StepNotes notes;
+    if (options_.replaces.empty()) return notes;
+    for (const auto& table : input_.plan.tables()) {
+      const int order = version.order().CompareUser(
+          table->meta().smallest.user_key, end.user_key);
+      if (order >= (end.inclusive ? 1 : 0))
+        notes.unreached.push_back(table->meta().number);
+    }
+    for (const auto& level : version.summaries()) {
+      for (const auto& table : level->partial)
+        notes.before.push_back(PartialTableOf(table->meta()));
+    }
+    notes.after = left_;
+    return notes;
+  }
+
+  // Ends the step in the first part that has ended early, or else in the last
+  // one. The result is durable then. Call it after all parts have ended.
   absl::StatusOr<CompactionResult> Finish() {
+    const CompactionPlan& plan = input_.plan;
     CompactionResult result;
-    std::vector<TableMetadata> tables;
+    for (size_t i = 0; i < parts_.size(); ++i) {
+      LISSOM_RETURN_IF_ERROR(parts_[i].status);
+      result.end = parts_[i].result.early_end;
+      if (result.end.has_value()) parts_.resize(i + 1);
+    }
+    if (!result.end.has_value()) result.end = plan.end;
+    size_t source = 0;
+    for (const auto& [level, run] : plan.runs()) {
+      SourceCounts read;
+      for (const Part& part : parts_) read.Add(part.read[source]);
+      LISSOM_RETURN_IF_ERROR(RemoveMerged(deps_.source.order, level, run,
+                                          std::move(read), result));
+      ++source;
+    }
+    std::vector<VersionEdit::NewTable>& added = result.edit.added;
+    for (const auto& rest : added) left_.push_back(PartialTableOf(rest.table));
+    LISSOM_RETURN_IF_ERROR(parts_.back().FinishTables());
     for (Part& part : parts_) {
       result.counts.Add(part.result.counts);
       for (TableMetadata& table : part.result.tables) {
-        if (!tables.empty() &&
-            !tables.back().EndsBefore(deps_.source.order,
-                                      table.smallest.user_key)) {
+        const auto at = added.begin() + static_cast<ptrdiff_t>(result.outputs);
+        if (result.outputs++ > 0 &&
+            !at[-1].table.EndsBefore(deps_.source.order,
+                                     table.smallest.user_key)) {
           return absl::InternalError(
               absl::StrCat("new table ", table.number,
                            " does not begin after the part before it"));
         }
         NoteSnapshots(table);
-        tables.push_back(std::move(table));
+        added.insert(at, {plan.output_level, std::move(table)});
       }
     }
-    LISSOM_RETURN_IF_ERROR(CheckEntries(result));
-    if (!tables.empty()) {
+    if (result.outputs > 0) {
       LISSOM_RETURN_IF_ERROR(
           deps_.source.file_system->SyncDirectory(deps_.source.directory));
     }
-    result.edit = EditOf(input_.plan, std::move(tables));
     return result;
   }
-
-  // The manifest says how many entries the inputs have. If fewer were read,
-  // some were lost. The manifest does not say how many entries of the inputs
-  // are in the range of one step. So these are added up, and checked after the
-  // last step.
-  absl::Status CheckEntries(CompactionResult& result) const {
-    const CompactionPlan& plan = input_.plan;
-    const uint64_t read = result.counts.entries_in;
-    if (!plan.is_step()) return CheckEntriesRead(read, plan.input_entries());
-    uint64_t overlapping = 0;
-    for (const Part& part : parts_) overlapping += part.overlapping_entries;
-    LISSOM_RETURN_IF_ERROR(
-        CheckEntriesRead(overlapping, TotalEntries(plan.overlapping)));
-    result.merged_entries = read - overlapping;
-    if (plan.end.has_value()) return absl::OkStatus();
-    return CheckEntriesRead(plan.merged_entries + result.merged_entries,
-                            TotalEntries(plan.inputs));
-  }
-
-  struct alignas(64) Part {  // Each thread counts in its own cache line.
-    std::unique_ptr<TableOutput> output;  // Null until the part begins.
-    OutputResult result;                  // Set if the part succeeded.
-    uint64_t overlapping_entries = 0;     // Only in a step.
-  };
 
   // The range of a new table must not extend beyond the range of the part or of
   // the plan's tables, because other tables may begin there.
@@ -445,6 +476,7 @@ class Merge {
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
   std::vector<Part> parts_;
+  std::vector<PartialTable> left_;  // Set when only the last table is open.
 };
 
 absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,
@@ -461,10 +493,10 @@ absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,
                                    .newest_snapshot = input.newest_snapshot};
   Merge merge(deps, of_step);
   LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
-  LISSOM_ASSIGN_OR_RETURN(TableMetadata rest, trim.LinkRest(result.counts));
-  result.edit.removed = EditOf(input.plan, {}).removed;
-  result.edit.added.push_back(
-      {.level = step.output_level, .table = std::move(rest)});
+  LISSOM_RETURN_IF_ERROR(trim.LinkRest(result.counts.bytes_written,
+                                       result.edit.added.back().table));
+  ++result.outputs;
+  result.end.reset();
   merge.Release();
   trim.Release();
   return result;
@@ -481,11 +513,13 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
   }
   if (plan.is_only_an_edit()) {
     CompactionResult result;
-    std::vector<TableMetadata> tables;
     for (const auto& table : plan.inputs) {
-      if (plan.moves()) tables.push_back(table->meta());
+      const TableMetadata& meta = table->meta();
+      result.edit.removed.push_back(
+          {plan.start_level, meta.number, meta.family});
+      if (plan.moves()) result.edit.added.push_back({plan.output_level, meta});
     }
-    result.edit = EditOf(plan, std::move(tables));
+    result.outputs = result.edit.added.size();
     return result;
   }
   if (plan.kind == CompactionPlan::Kind::kTrim) return RunTrim(deps, input);

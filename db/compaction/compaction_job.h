@@ -4,19 +4,23 @@
 //
 // A large compaction may be divided into parts, which are ranges of keys. They
 // are merged at the same time (plan_parts.h, part_runner.h), each into tables
-// of its own.
+// of its own. It may end early, as a step (steps.h).
 //
 // All or nothing: until the edit is applied, the tree is unchanged. If anything
 // fails in any part (an I/O error, a damaged input, a wrong count of entries,
-// cancellation), no new file is left, and the inputs are unchanged.
+// a cancellation that ends no step), no new file is left, and the inputs are
+// unchanged.
 //
 // Threads: any thread may run a compaction, because the tables of a plan are
 // immutable. Plans may run at the same time if PlanMaker::IsFree allows it.
 #ifndef LISSOM_DB_COMPACTION_COMPACTION_JOB_H_
 #define LISSOM_DB_COMPACTION_COMPACTION_JOB_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -50,14 +54,23 @@ struct CompactionInput {
   SequenceNumber newest_snapshot = 0;
 
   SequenceNumber common_sequence = 0;  // From CommonSequenceOf.
+
+  // The step ends when its last part has written about so much, or at the
+  // current key if `should_pause` returns true, which may be null. 0: it does
+  // not end early, not even if it is cancelled.
+  uint64_t step_bytes = 0;
+  std::function<bool()> should_pause = nullptr;
 };
 
 struct CompactionResult {
   VersionEdit edit;     // Only removed and added tables.
   OutputCounts counts;  // All 0 if the plan is only an edit.
-  // Only for a step: how many entries were read from the inputs, without those
-  // of the output level.
-  uint64_t merged_entries = 0;
+  uint64_t read_bytes = 0;
+  // The first elements of edit.added are new in their level. The others are
+  // what is left of partial tables.
+  size_t outputs = 0;
+  // The first key that is not merged yet. nullopt: the plan is finished.
+  std::optional<std::string> end = std::nullopt;
 };
 
 // Errors: kCancelled; kDataLoss, with the name of the damaged input; kInternal,

@@ -20,6 +20,10 @@ namespace {
 // They may belong to any CompactionMemory.
 constinit thread_local int requests_of_thread = 0;
 
+size_t InputRuns(const CompactionPlan& plan) {
+  return plan.start_level == 0 ? plan.inputs.size() : 1;
+}
+
 // A shortcut reads one more level.
 size_t SourcesBelow(const CompactionPlan& plan) {
   return plan.shortcuts.empty() ? 1 : 2;
@@ -46,8 +50,7 @@ size_t PackingBytes(const CompactionPlan& plan,
 
 void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
   constexpr size_t kMinBytes = size_t{128} << 10;
-  const size_t share =
-      cache_bytes / 8 / (plan.input_runs().size() + SourcesBelow(plan));
+  const size_t share = cache_bytes / 8 / (InputRuns(plan) + SourcesBelow(plan));
   plan.readahead_bytes =
       std::min(plan.readahead_bytes, std::max(share, kMinBytes));
 }
@@ -76,8 +79,7 @@ size_t BufferBytes(const CompactionPlan& plan,
                            : 0;
   const size_t direct = direct_io ? WritableFile::kDirectIoBufferBytes : 0;
   return direct +
-         std::min(plan.input_runs().size() * readahead,
-                  TotalBytes(plan.inputs)) +
+         std::min(InputRuns(plan) * readahead, TotalBytes(plan.inputs)) +
          std::min(readahead, TotalBytes(plan.overlapping)) +
          std::min(readahead, deeper) +
          std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,

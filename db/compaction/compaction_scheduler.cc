@@ -46,9 +46,6 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
   }
   LISSOM_DCHECK(CheckPlan(*plan).ok());
   plan->id = last_id_ + 1;
-  for (const auto& table : plan->inputs) {
-    plan->skips_filter |= unfiltered_.contains(table->meta().number);
-  }
   if (!version->blobs().empty()) LimitBlobFiles(*plan, search.space);
   const std::shared_ptr<ManualCompaction> request = RequestOf(*plan);
   if (request == nullptr) {  // The caller of a request gets the error.
@@ -243,10 +240,6 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   if (status.ok()) {
     NoteSuccess(ended);
     state_.patience.NoteCompaction(plan, *version, options_);
-    if (!ended.claims.measures) {
-      for (const auto& table : plan.inputs)
-        unfiltered_.erase(table->meta().number);
-    }
   } else if (!absl::IsCancelled(status)) {
     if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, conditions.now);
     NoteFailure(status, conditions.now);
@@ -280,10 +273,7 @@ void CompactionScheduler::NoteFullDisk(const Running& ended,
 void CompactionScheduler::NoteDeferral(const CompactionPlan& plan,
                                        const Running& ended, Deferral why,
                                        absl::Duration now) {
-  if (why == Deferral::kNewSnapshot) {
-    for (const auto& table : plan.inputs)
-      unfiltered_.insert(table->meta().number);
-  } else if (plan.kind == CompactionPlan::Kind::kTrim) {
+  if (plan.kind == CompactionPlan::Kind::kTrim) {
     waits_to_trim_ = why == Deferral::kTrimWaits && !ended.has_new_space;
     if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
     if (why == Deferral::kNoTrim) trim_at_ = now + absl::Minutes(10);

@@ -222,9 +222,6 @@ class CompactionScheduler {
   int split_waiters_ = 0;
   absl::Duration split_at_ = -absl::InfiniteDuration();
   absl::Duration trim_at_ = -absl::InfiniteDuration();
-  // The inputs of plans that have ended because a new snapshot saw what a
-  // filter had changed. Their next plan skips the filter, so it gets through.
-  std::set<uint64_t> unfiltered_;
   absl::Duration retry_at_ = absl::ZeroDuration();
   absl::Status error_;
 };

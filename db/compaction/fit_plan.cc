@@ -2,28 +2,17 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <utility>
 
 #include "db/compaction/level_targets.h"
 #include "db/compaction/plan_maker.h"
-#include "db/compaction/shortcuts.h"
 #include "util/excess.h"
 
 namespace lissom {
 namespace {
 
-// Between two steps the merged entries are in both levels. A merge operand must
-// not be, because reads would apply it twice.
-bool MayUseSteps(const CompactionPlan& plan) {
-  return std::none_of(
-      plan.inputs.begin(), plan.inputs.end(),
-      [](const auto& table) { return table->meta().merge_operands > 0; });
-}
-
 // Returns the min budget with which the plan can run. Each step then merges one
 // table of the output level.
 uint64_t LeastBudget(const CompactionPlan& plan) {
-  if (!MayUseSteps(plan)) return BytesNeeded(plan);
   uint64_t largest = 0;
   for (const auto& table : plan.overlapping) {
     largest = std::max(largest, table->meta().size);
@@ -83,32 +72,14 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
   return plan;
 }
 
-// The most that a table of `level` needs to go to the level `next`. An input
-// counts twice: a plan that ends between two steps leaves a copy of it, and
-// must fit again.
-uint64_t MaxInputBytes(const Version& version, const LevelSummary& level,
-                       int next) {
-  if (level.merge_operands == 0) return 2 * level.max_bytes;
-  uint64_t bytes = 0;
-  for (const auto& table : level.tables) {
-    const TableMetadata& meta = table->meta();
-    // With merge operands the plan has no steps.
-    const uint64_t more =
-        meta.merge_operands == 0
-            ? meta.size
-            : TotalBytes(version.Overlapping(next, SpanOf(meta)));
-    bytes = std::max(bytes, meta.size + more);
-  }
-  return bytes;
-}
-
 bool HasDeletes(const CompactionPlan& plan) {
   return std::ranges::any_of(
       plan.inputs, [](const auto& table) { return table->meta().Hides() > 0; });
 }
 
-// The inputs of a plan all stay until its last step. So if the oldest one can
-// simply be moved down, the deletes above it can then reach it in a step.
+// The files of inputs from level 0 stay until the last step. So if the oldest
+// one can simply be moved down, the deletes above it can then reach it in a
+// step.
 MaybePlan MoveOfOldest(const CompactionPlan& plan) {
   if (plan.reason != CompactionPlan::Reason::kSpace || plan.start_level != 0 ||
       plan.inputs.size() < 2 || !HasDeletes(plan))
@@ -138,15 +109,14 @@ void StepSize::Add(const Version& version) {
   for (const BlobSet::Entry& file : version.blobs().files()) {
     input_bytes_ = std::max(input_bytes_, file.live_bytes);
   }
-  int next = kLastLevel;  // The first deeper level that has tables.
   for (int n = kLastLevel; n >= 0; --n) {
     const LevelSummary& level = version.summary(n);
     largest_table_ = std::max(largest_table_, level.max_bytes);
     if (n > 0) table_bytes_ = std::max(table_bytes_, level.max_bytes);
+    // An input counts twice, because an interrupted plan may leave a partial
+    // table in the next level, too, and must fit again.
     if (n < kLastLevel)
-      input_bytes_ =
-          std::max(input_bytes_, MaxInputBytes(version, level, next));
-    if (!version.level(n).empty()) next = n;
+      input_bytes_ = std::max(input_bytes_, 2 * level.max_bytes);
   }
 }
 
@@ -192,46 +162,6 @@ MaybePlan TryPlan(const CompactionPlan& plan, const CompactionSpace& space) {
   whole.budget = hoped_for;
   whole.has_little_space = whole.is_try = true;
   return whole;
-}
-
-CompactionPlan FirstStep(const CompactionPlan& plan) {
-  if (!plan.shortcuts.empty()) return StepWithShortcuts(plan);
-  CompactionPlan step = plan;
-  if (BytesNeeded(plan) <= plan.budget || !MayUseSteps(plan)) return step;
-  uint64_t bytes = TotalBytes(plan.inputs) + plan.moved_blob_bytes();
-  size_t count = 0;
-  for (const auto& table : plan.overlapping) {
-    bytes += table->meta().size;
-    if (count > 0 && bytes > plan.budget) break;
-    ++count;
-  }
-  if (count == plan.overlapping.size()) return step;
-  step.end = plan.overlapping[count]->meta().smallest.user_key;
-  step.overlapping.resize(count);
-  return step;
-}
-
-uint64_t BytesOfNextStep(const CompactionPlan& plan) {
-  const uint64_t entries = 1 + TotalEntries(plan.inputs);
-  const uint64_t unmerged = TotalBytes(plan.inputs) / entries *
-                            (entries - std::min(entries, plan.merged_entries));
-  return std::min(plan.budget,
-                  unmerged + TotalBytes(FirstStep(plan).overlapping));
-}
-
-CompactionPlan AfterStep(CompactionPlan plan, const CompactionPlan& step,
-                         std::shared_ptr<const Version> version,
-                         uint64_t merged_entries) {
-  plan.version = std::move(version);
-  plan.begin = step.end;
-  plan.filtered_above = step.filtered_above;
-  plan.merged_entries += merged_entries;
-  const size_t merged = step.passed > 0 ? step.passed : step.overlapping.size();
-  plan.overlapping.erase(
-      plan.overlapping.begin(),
-      plan.overlapping.begin() + static_cast<ptrdiff_t>(merged));
-  if (step.passed > 0) plan.shortcuts.erase(plan.shortcuts.begin());
-  return plan;
 }
 
 }  // namespace lissom

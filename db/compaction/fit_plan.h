@@ -3,17 +3,9 @@
 //
 // A compaction writes its outputs before its inputs can be deleted. So it needs
 // about as many free bytes as it reads. If there are fewer, FitPlan takes fewer
-// inputs, and lets the plan run in steps:
-//
-//   L0    [a--------------z]      stays until the last step is installed
-//   L6    [a-f] [g-m] [n-z]       one step each, or several tables a step
-//
-//   step 1   L0[..g) + [a-f]  ->  new [a-f], the old one is deleted
-//   step 2   L0[g..n) + [g-m] ->  ...
-//
-// So a plan needs free space for its inputs and for the tables of its largest
-// step, not for all tables that it overlaps. A plan whose inputs have merge
-// operands has no steps.
+// inputs, and gives the plan a budget for its steps (steps.h). Each step frees
+// the tables of the output level that it has replaced. So a plan needs free
+// space for its inputs and for one of those tables, not for all of them.
 //
 // If no plan is sure to fit, TryPlan may return one that will probably write
 // little, because it has many tombstones. On a full disk this is necessary: a
@@ -23,7 +15,6 @@
 #define LISSOM_DB_COMPACTION_FIT_PLAN_H_
 
 #include <cstdint>
-#include <memory>
 
 #include "db/compaction/compaction.h"
 
@@ -79,21 +70,6 @@ MaybePlan FitPlan(const CompactionPlan& plan, const CompactionSpace& space);
 // Returns the plan if each of its steps will probably fit; otherwise
 // nullopt. The compaction may still find the disk full.
 MaybePlan TryPlan(const CompactionPlan& plan, const CompactionSpace& space);
-
-// Returns the first step of the plan, as large as the budget allows. Returns
-// the whole plan if that fits, or if the plan must not be divided. A plan
-// with shortcuts is divided where they begin and end.
-CompactionPlan FirstStep(const CompactionPlan& plan);
-
-// Returns about how much FirstStep writes, within the budget.
-uint64_t BytesOfNextStep(const CompactionPlan& plan);
-
-// Returns the rest of `plan` after `step`. Requires: `step` was installed and
-// is not the last one. `version` is the version that it led to, or a later one.
-// `merged_entries` is how many entries of the inputs the step has read.
-CompactionPlan AfterStep(CompactionPlan plan, const CompactionPlan& step,
-                         std::shared_ptr<const Version> version,
-                         uint64_t merged_entries);
 
 }  // namespace lissom
 

@@ -55,12 +55,10 @@ class RangeDeleteBlocks {
 std::vector<RangeDeleteStream::Source> RangeDeleteSources(
     const CompactionPlan& plan, std::optional<std::string_view> begin) {
   std::vector<RangeDeleteStream::Source> sources;
-  std::vector<Version::Tables> runs = plan.input_runs();
-  runs.emplace_back(plan.overlapping);
   const auto has_any = [](const auto& table) {
     return table->meta().range_deletes > 0;
   };
-  for (const Version::Tables run : runs) {
+  for (const auto& [level, run] : plan.runs()) {
     if (std::ranges::none_of(run, has_any)) continue;
     sources.emplace_back(RangeDeleteBlocks(plan.version->order(), run, begin));
   }

@@ -265,9 +265,7 @@ void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
 
 void ManualCompaction::NoteEnded(const absl::Status& status) {
   --running_;
-  const ErrorKind kind = KindOf(status);
-  if (kind == ErrorKind::kNoSpace ||
-      DeferralOf(status) == Deferral::kNewSnapshot) {
+  if (KindOf(status) == ErrorKind::kNoSpace) {
     // The stage begins again with the tables that are still there.
     walk_.reset();
   } else if (!status.ok()) {

@@ -21,6 +21,8 @@ bool Meet(const KeyOrder& order, const KeySpan& range,
              (range.end_exclusive ? 0 : 1);
 }
 
+bool IsPartial(const TablePtr& table) { return table->meta().is_partial(); }
+
 // Returns the keys that the plan may write: the range of all its tables.
 KeySpan WrittenRange(const KeyOrder& order, const CompactionPlan& plan) {
   KeySpan range = plan.span();
@@ -137,13 +139,18 @@ CompactionPlan PlanMaker::Down(CompactionPlan::Reason reason, int level,
   plan.start_level = level;
   plan.output_level = level == 0 ? targets_.base_level : level + 1;
   plan.inputs = std::move(inputs);
+  // An interrupted plan is finished first. Newer tables would make it rewrite
+  // what it has written.
+  const auto partial = std::ranges::find_if(plan.inputs, IsPartial);
+  const bool continues = level == 0 && partial != plan.inputs.end();
+  if (continues) plan.inputs.erase(plan.inputs.begin(), partial);
   if (level == 0 && plan.inputs.size() > kMaxLevel0Inputs) {
     plan.inputs.erase(
         plan.inputs.begin(),
         plan.inputs.end() - static_cast<ptrdiff_t>(kMaxLevel0Inputs));
   }
   plan.overlapping = Within(*version_, plan.output_level, plan.inputs);
-  ExpandInputs(plan);
+  if (!continues) ExpandInputs(plan);
   FindGrandparents(plan);
   if (plan.inputs.size() == 1 && plan.overlapping.empty() &&
       MayMove(plan.inputs[0]->meta(), plan)) {
@@ -207,6 +214,8 @@ void PlanMaker::ExpandInputs(CompactionPlan& plan) const {
   wider.inputs = version_->Overlapping(plan.start_level, plan.span());
   if (wider.inputs.size() <= plan.inputs.size()) return;
   if (plan.start_level == 0 && wider.inputs.size() > kMaxLevel0Inputs) return;
+  if (plan.start_level == 0 && std::ranges::any_of(wider.inputs, IsPartial))
+    return;
   if (wider.input_bytes() > MaxExpandedBytes()) return;
   if (Within(*version_, plan.output_level, wider.inputs) != plan.overlapping)
     return;
@@ -222,7 +231,8 @@ Version::Tables PlanMaker::MergeableOfLevel0() const {
     end = std::min(end, tables.front()->meta().smallest_sequence);
     tables = tables.subspan(1);
   }
-  return tables;
+  // Partial tables are on their way down.
+  return {tables.begin(), std::ranges::find_if(tables, IsPartial)};
 }
 
 size_t PlanMaker::EndOfSmallRun(int level, size_t first,
@@ -297,6 +307,7 @@ std::optional<uint64_t> PlanMaker::QuarantinedIn(
 // overlaps no table there.
 bool PlanMaker::MayMove(const TableMetadata& table,
                         const CompactionPlan& plan) const {
+  if (table.is_partial()) return false;  // Its file has dead bytes.
   const int output_level = plan.output_level;
   // A table does not say how hard it was compressed, but its level does.
   const Compression from = CompressionOf(options_, plan.start_level);

@@ -11,7 +11,7 @@ namespace {
 
 // The inputs of a step reach beyond it, so only its other tables count.
 Version::Level TablesToDivide(const CompactionPlan& plan) {
-  return plan.is_step() ? plan.overlapping : plan.tables();
+  return plan.end.has_value() ? plan.overlapping : plan.tables();
 }
 
 // Returns the keys at which tables of the plan begin, ascending and without
@@ -58,14 +58,16 @@ std::vector<double> BytesBetween(const CompactionPlan& plan,
 }  // namespace
 
 std::vector<std::string> CutPlan(const CompactionPlan& plan, size_t most_parts,
-                                 uint64_t least_bytes) {
+                                 uint64_t least_bytes, uint64_t most_bytes) {
   const uint64_t total = TotalBytes(TablesToDivide(plan));
   const size_t parts = std::min<uint64_t>(
       most_parts, total / std::max<uint64_t>(least_bytes, 1));
   if (parts < 2 || plan.output_level == 0) return {};
   const std::vector<std::string_view> cuts = PossibleCuts(plan);
   const std::vector<double> bytes = BytesBetween(plan, cuts);
-  const double share = static_cast<double>(total) / static_cast<double>(parts);
+  const double share =
+      std::min(static_cast<double>(total) / static_cast<double>(parts),
+               static_cast<double>(most_bytes));
   std::vector<std::string> taken;
   double before = 0;      // Bytes before the current cut.
   double wanted = share;  // Bytes before the next ideal cut.

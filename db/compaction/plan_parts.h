@@ -17,11 +17,12 @@ namespace lissom {
 
 // Returns the first user key of each part except the first part, ascending.
 // There are at most `most_parts` parts, and each has about `least_bytes` or
-// more. A part begins where a table of the plan begins. So tables that overlap
-// completely cannot be divided. A merge within level 0 is never divided,
-// because it makes one table.
+// more. All but the last one have about `most_bytes` or less. A part begins
+// where a table of the plan begins. So tables that overlap completely cannot be
+// divided. A merge within level 0 is never divided, because it makes one table.
 std::vector<std::string> CutPlan(const CompactionPlan& plan, size_t most_parts,
-                                 uint64_t least_bytes);
+                                 uint64_t least_bytes,
+                                 uint64_t most_bytes = UINT64_MAX);
 
 }  // namespace lissom
 

@@ -8,6 +8,7 @@
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/front_deletes.h"
 #include "db/compaction/skipped_range.h"
+#include "db/compaction/steps.h"
 
 namespace lissom {
 namespace {
@@ -53,6 +54,7 @@ constexpr struct {
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
     {CompactCheapLevel, kDueRules, NoLevelWaits},
     {ReclaimGarbage, kDueRules, NoLevelWaits},
+    {FinishPartialTables, kOtherRules, NoLevelWaits},
     {MergeSmallTables, kDueRules, NoLevelWaits},
     {CollectBlobGarbage, kOtherRules},
     {MergeSlowRun, kOtherRules, NoLevelWaits},

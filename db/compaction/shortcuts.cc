@@ -47,16 +47,11 @@ std::vector<Segment> SegmentsOf(const PlanMaker& maker,
     ++(is_upper ? u : l);
     (is_upper ? segment.upper_bytes : segment.lower_bytes) += meta.size;
     segment.end_lower = l;
-    // A merge reads the range deletes of only one level below its inputs.
-    if (meta.range_deletes > 0 || !maker.IsFree(table)) {
-      segment.is_usable = false;
-    }
+    if (!maker.IsFree(table)) segment.is_usable = false;
   }
   return segments;
 }
 
-// If a plan ends between two steps, entries stay in two levels. That must not
-// happen to merge operands, or to values that a filter has changed in one copy.
 // The budget of a shortcut has no bytes of blob files.
 // While level 0 is long, writes may soon wait for its tables to leave, and they
 // leave sooner without shortcuts.
@@ -67,15 +62,10 @@ bool MayHaveShortcuts(const PlanMaker& maker, const CompactionPlan& plan) {
       due_at > options.level0_file_num_compaction_trigger ? due_at : 0;
   return plan.reason == CompactionPlan::Reason::kLevel0Count &&
          !plan.overlapping.empty() && plan.output_level < kLastLevel &&
-         options.compaction_filter_factory == nullptr &&
          plan.version->blobs().empty() &&
          std::ssize(plan.version->level(0)) <=
              std::max(options.level0_slowdown_writes_trigger / 2,
-                      postponed_until) &&
-         std::ranges::none_of(plan.inputs, [](const auto& table) {
-           const TableMetadata& meta = table->meta();
-           return meta.merge_operands + meta.range_deletes > 0;
-         });
+                      postponed_until);
 }
 
 // Returns the bytes that the inputs will have in the base level, which may be

@@ -3,10 +3,10 @@
 //
 // Usually level 0 makes the base level too large, so that some of the new
 // tables are merged into the next level at once. A shortcut does not write
-// these tables. The plan runs in steps (compaction.h), and the step of a
+// these tables. The plan runs in steps (steps.h), and the step of a
 // shortcut merges three levels:
 //
-//   L0    [a-----------------z]     stays until the last step is installed
+//   L0    [a-----------------z]
 //   L5    [a-f]   [g-m]   [n-z]     [g-m] is large for what it overlaps
 //   L6    [a-f]   [g-m]   [n-z]
 //

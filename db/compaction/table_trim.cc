@@ -1,8 +1,6 @@
 #include "db/compaction/table_trim.h"
 
-#include <algorithm>
 #include <memory>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/data_files/ingest_mark.h"
@@ -31,20 +29,13 @@ absl::Status OrNoTrim(const absl::Status& status) {
   return NoTrim(Deferral::kNoTrim, status.message());
 }
 
-uint64_t ShareOf(uint64_t count, uint64_t part, uint64_t whole) {
-  return static_cast<uint64_t>(static_cast<double>(count) *
-                               static_cast<double>(part) /
-                               static_cast<double>(whole));
-}
-
 }  // namespace
 
 TableTrim::TableTrim(const OutputDeps& deps, const CompactionPlan& plan)
     : deps_(deps),
       plan_(plan),
       table_(plan.inputs.front()->meta()),
-      path_(TableFileName(deps.source.directory, table_.number)),
-      rest_(table_) {}
+      path_(TableFileName(deps.source.directory, table_.number)) {}
 
 TableTrim::~TableTrim() {
   if (link_.empty()) return;
@@ -56,7 +47,7 @@ TableTrim::~TableTrim() {
     }
   });
   UnmarkRemovedTables(*deps_.source.file_system, deps_.source.directory,
-                      {&rest_.number, 1});
+                      {&number_, 1});
 }
 
 absl::StatusOr<std::string> TableTrim::Begin() {
@@ -65,62 +56,57 @@ absl::StatusOr<std::string> TableTrim::Begin() {
   LISSOM_ASSIGN_OR_RETURN(const TablePin reader,
                           plan_.inputs.front()->Pin(kCompactionReads));
   LISSOM_RETURN_IF_ERROR(OrNoTrim(deps_.source.file_system->PunchHole(
-      path_, is_first ? table_.size : 0, is_first ? 1 : table_.trimmed_bytes,
-      kCompactionReads.io)));
-  LISSOM_RETURN_IF_ERROR(ChooseRest(*reader.get()));
-  if (table_.size - rest_.size > plan_.budget) {
-    return NoTrim(Deferral::kTrimWaits,
-                  "the disk has no space for a part of it");
-  }
-  return rest_.smallest.user_key;
+      path_, is_first ? table_.file_size() : 0,
+      is_first ? 1 : table_.trimmed_bytes, kCompactionReads.io)));
+  return ChooseRest(*reader.get());
 }
 
 // The rest begins with a partition of the index.
-absl::Status TableTrim::ChooseRest(const TableReader& reader) {
+absl::StatusOr<std::string> TableTrim::ChooseRest(const TableReader& reader) {
   const TableIndex& index = reader.index();
+  const KeyOrder& order = deps_.source.order;
+  const uint64_t begin = table_.file_size() - table_.size;
   uint32_t first = 0;
-  for (uint32_t p = 1; p < index.top->count(); ++p) {
+  offset_ = table_.trimmed_bytes;
+  for (uint32_t p = index.top->Find(table_.smallest.view(), order) + 1;
+       p < index.top->count(); ++p) {
     Ref<const IndexBlock> partition;
     LISSOM_RETURN_IF_ERROR(index.Partition(p, kCompactionReads, &partition));
     const uint64_t offset = partition->handle(0).offset;
-    if (offset <= rest_.trimmed_bytes) {
+    if (offset <= offset_)
       return CorruptionError(path_, offset, "blocks out of order");
-    }
-    if (p > 1 && offset - table_.trimmed_bytes > plan_.input_bytes()) break;
+    if (offset_ > begin && offset > begin + plan_.input_bytes()) break;
     first = p;
-    rest_.trimmed_bytes = offset;
+    offset_ = offset;
   }
-  if (first == 0) return NoTrim(Deferral::kNoTrim, "it has too few blocks");
-  rest_.size = table_.file_size() - rest_.trimmed_bytes;
+  if (offset_ <= begin)
+    return NoTrim(Deferral::kNoTrim, "it has too few blocks");
   // An ingested file has each key once, so its separators are behind them.
   const std::unique_ptr<InternalIterator> it =
       reader.NewIterator(kCompactionReads);
   it->Seek(index.top->separator(first - 1));
   LISSOM_RETURN_IF_ERROR(it->status());
-  if (!it->Valid() || index.top->Find(it->key(), deps_.source.order) != first) {
-    return CorruptionError(path_, rest_.trimmed_bytes,
-                           "keys are not where the index says");
-  }
-  rest_.smallest = InternalKey(it->key());
-  return absl::OkStatus();
+  if (!it->Valid() || index.top->Find(it->key(), order) != first)
+    return CorruptionError(path_, offset_, "keys are not where the index says");
+  if (offset_ - begin > plan_.budget)
+    return NoTrim(Deferral::kTrimWaits,
+                  "the disk has no space for a part of it");
+  return std::string(it->key().user_key);
 }
 
-absl::StatusOr<TableMetadata> TableTrim::LinkRest(
-    const OutputCounts& rewritten) {
-  if (ShareOf(rewritten.bytes_written, table_.size, table_.size - rest_.size) >
-      table_.size + plan_.budget) {
+absl::Status TableTrim::LinkRest(uint64_t written_bytes, TableMetadata& rest) {
+  if (rest.number != table_.number || rest.entries == 0)
+    return CorruptionError(path_, 0, "the table does not match the manifest");
+  rest.size = table_.file_size() - offset_;
+  rest.trimmed_bytes = offset_;
+  rest.compacted_bytes = rest.steps = 0;
+  const double growth = static_cast<double>(written_bytes) /
+                        static_cast<double>(table_.size - rest.size);
+  if ((growth - 1) * static_cast<double>(table_.size) >
+      static_cast<double>(plan_.budget)) {
     return NoTrim(Deferral::kNoTrim,
                   "with the family's compression it would fill the disk");
   }
-  if (rewritten.entries_in >= table_.entries) {
-    return CorruptionError(path_, 0, "the table does not match the manifest");
-  }
-  rest_.entries -= rewritten.entries_in;
-  rest_.tombstones = std::min(rest_.tombstones, rest_.entries);
-  for (uint64_t* bytes : {&rest_.raw_key_bytes, &rest_.raw_value_bytes}) {
-    *bytes = ShareOf(*bytes, rest_.size, table_.size);
-  }
-  rest_.covers.clear();
   // Of tables with equal sequences, level 0 gives up the lowest numbers first.
   // So the new tables can leave it before the rest does.
   FileSystem& files = *deps_.source.file_system;
@@ -128,19 +114,19 @@ absl::StatusOr<TableMetadata> TableTrim::LinkRest(
   const absl::StatusOr<uint64_t> number =
       NewMarkedNumber(files, directory, deps_.new_file_number);
   LISSOM_RETURN_IF_ERROR(OrNoTrim(number.status()));
-  rest_.number = *number;
-  link_ = TableFileName(directory, rest_.number);
+  rest.number = number_ = *number;
+  link_ = TableFileName(directory, number_);
   LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
   const absl::Status linked = files.LinkFile(path_, link_, kCompactionReads.io);
   if (absl::IsAlreadyExists(linked)) {  // That file is not ours.
     link_.clear();
     LISSOM_RETURN_IF_ERROR(
-        files.RemoveFile(IngestMarkFileName(directory, rest_.number), {}));
+        files.RemoveFile(IngestMarkFileName(directory, number_), {}));
   }
   LISSOM_RETURN_IF_ERROR(OrNoTrim(linked));
   LISSOM_RETURN_IF_ERROR(files.SyncDirectory(directory));
   LISSOM_SYNC_POINT("TableTrim:Linked");
-  return std::move(rest_);
+  return absl::OkStatus();
 }
 
 }  // namespace lissom

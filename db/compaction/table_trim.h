@@ -10,7 +10,8 @@
 // refuses the hole while the file has a second name. So it cannot reach an
 // iterator, a checkpoint, or the manifest from before an edit that has failed.
 //
-// TableTrim does the work on the file, and the compaction job writes table 8.
+// The compaction job writes table 8 as one step (steps.h). TableTrim chooses
+// where that ends, and turns the partial table into table 9.
 //
 // Errors: one with a Deferral means that no trim is possible now.
 // Owns: the link, until Release. Threads: thread-compatible.
@@ -38,20 +39,21 @@ class TableTrim {
 
   // Frees what earlier trims have left, and returns the first key that stays.
   absl::StatusOr<std::string> Begin();
-  // Returns the table of the keys that stay, whose name is durable then.
-  // `rewritten` counts the keys before them.
-  absl::StatusOr<TableMetadata> LinkRest(const OutputCounts& rewritten);
+  // Gives the table of the keys that stay a name of its own, which is durable
+  // then. The tables of the keys before them have `written_bytes`.
+  absl::Status LinkRest(uint64_t written_bytes, TableMetadata& rest);
   void Release() { link_.clear(); }
 
  private:
-  absl::Status ChooseRest(const TableReader& reader);
+  absl::StatusOr<std::string> ChooseRest(const TableReader& reader);
 
   const OutputDeps& deps_;
   const CompactionPlan& plan_;
   const TableMetadata& table_;
   const std::string path_;
-  TableMetadata rest_;
-  std::string link_;  // Its path. Empty: there is none to remove.
+  uint64_t offset_ = 0;  // Where the rest begins in the file.
+  uint64_t number_ = 0;  // Of the link.
+  std::string link_;     // Its path. Empty: there is none to remove.
 };
 
 }  // namespace lissom

@@ -63,6 +63,7 @@ TableReaderOptions ReaderOptionsOf(const TableSource& source,
           .io = io,
           .global_sequence = table.global_sequence,
           .trimmed_bytes = table.trimmed_bytes,
+          .compacted_bytes = table.compacted_bytes,
           .first_key = table.smallest.user_key,
           .counters = counts ? source.counters : nullptr,
           .dictionaries =
@@ -132,10 +133,17 @@ bool LacksResources(const absl::Status& status) {
 }
 
 TableFile::TableFile(std::shared_ptr<const TableSource> source,
-                     TableMetadata metadata)
+                     TableMetadata metadata,
+                     const std::shared_ptr<const TableFile>& before)
     : source_(std::move(source)),
       filler_(std::move(metadata.filled.filler)),
-      cache_key_(CacheKeyOf(source_.get(), filler_.get())),
+      origin_(before != nullptr && before->origin_ != nullptr ? before->origin_
+                                                              : before),
+      // The cached blocks stay usable, unless they include range deletes, which
+      // each reader cuts at its own first key.
+      cache_key_(origin_ != nullptr && metadata.range_delete_bytes == 0
+                     ? origin_->cache_key_
+                     : CacheKeyOf(source_.get(), filler_.get())),
       metadata_(std::move(metadata)),
       share_(CacheOf(source_.get()), MetadataBytes(metadata_),
              MaxIndexBytes(source_.get(), metadata_)) {
@@ -151,6 +159,7 @@ TableFile::~TableFile() {
   // there is no memory for the thread's first epoch, they stay until they are
   // evicted.)
   Quietly([this] {
+    if (origin_ != nullptr && origin_->cache_key_ == cache_key_) return;
     if (const TablePin pin = PinOpen(); pin.get() != nullptr) {
       pin->EraseBlocks();
     } else if (source_->cache != nullptr) {

@@ -58,7 +58,7 @@ struct FilledBlocks {
 
 struct TableMetadata {
   uint64_t number = 0;
-  uint64_t size = 0;  // Without trimmed_bytes.
+  uint64_t size = 0;  // Without trimmed_bytes and compacted_bytes.
   uint64_t tail_size = 0;
   FileId id;
   InternalKey smallest;  // The ends: see table/format/table_ends.h.
@@ -108,9 +108,15 @@ struct TableMetadata {
   // (db/compaction/table_trim.h). With any, `entries` is still exact, but the
   // other counts are estimates.
   uint64_t trimmed_bytes = 0;
+  // The table is *partial* if steps of compactions have ended inside it
+  // (db/compaction/steps.h). Its file then has about `compacted_bytes` of
+  // replaced entries before `smallest`. `entries` and `blob_files` are exact.
+  uint64_t compacted_bytes = 0;
+  uint64_t steps = 0;
   friend bool operator==(const TableMetadata&, const TableMetadata&) = default;
 
-  uint64_t file_size() const { return size + trimmed_bytes; }
+  bool is_partial() const { return compacted_bytes != 0; }
+  uint64_t file_size() const { return size + trimmed_bytes + compacted_bytes; }
 
   // For choosing compactions: how many entries the table probably hides in
   // deeper levels. A tombstone hides one. How many a range delete hides is not
@@ -218,12 +224,17 @@ constexpr uint64_t TimeOfMerging(uint64_t entries, uint64_t bytes) {
 class TableFile {
  public:
   // `source` may be null if nothing reads the table, as in some tests.
-  TableFile(std::shared_ptr<const TableSource> source, TableMetadata metadata);
+  // `before` is the same file before a step made it shorter, or null.
+  TableFile(std::shared_ptr<const TableSource> source, TableMetadata metadata,
+            const std::shared_ptr<const TableFile>& before = nullptr);
   ~TableFile();
   TableFile(const TableFile&) = delete;
   TableFile& operator=(const TableFile&) = delete;
 
   const TableMetadata& meta() const { return metadata_; }
+  // The first TableFile of the same file, which lives as long as any of the
+  // later ones. Null: this is the first one.
+  const std::shared_ptr<const TableFile>& origin() const { return origin_; }
   const CacheFiller* filler() const { return filler_.get(); }  // May be null.
 
   // Returns the reader if the table is open, else null; then Pin can open it.
@@ -307,6 +318,7 @@ class TableFile {
 
   const std::shared_ptr<const TableSource> source_;
   const std::shared_ptr<const CacheFiller> filler_;  // May be null.
+  const std::shared_ptr<const TableFile> origin_;
   // The key stays the same when the table is closed and opened again, so its
   // blocks in the cache stay usable.
   const uint64_t cache_key_;

@@ -285,7 +285,7 @@ void CompactionManager::SetAgeTimer(absl::Time time, absl::Time now) {
   }
 }
 
-bool CompactionManager::RunJob(const Run* paused) {
+void CompactionManager::RunJob(const Run* paused) {
   std::shared_ptr<Family> family;
   std::optional<CompactionPlan> plan;
   absl::Status status = Guarded([&]() -> absl::Status {
@@ -312,13 +312,11 @@ bool CompactionManager::RunJob(const Run* paused) {
     removal.emplace(deps_.cleaner);
     Quietly([&] { FinishCompaction(*family, *plan, status); });
   }
-  const bool had_plan = plan.has_value();
   plan.reset();  // It has kept the input files from being deleted.
   Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
   MutexLock lock(deps_.mu);
   // More idle compactions would only add to what iterators hold.
   if (deps_.space.obsolete_bytes() != 0) idle_sequence_ = kMaxSequence;
-  return had_plan;
 }
 
 // Sets `family` and `plan` if there is one. The caller must call

@@ -163,8 +163,8 @@ class CompactionManager {
   void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
 
   // `paused`, here and below, is the compaction that waits on this thread, or
-  // null. False: there was no plan.
-  bool RunJob(const Run* paused = nullptr);
+  // null.
+  void RunJob(const Run* paused = nullptr);
   void NextCompaction(const Run* paused, std::shared_ptr<Family>& family,
                       std::optional<CompactionPlan>& plan);
   void FinishCompaction(Family& family, const CompactionPlan& plan,

@@ -1,5 +1,6 @@
 #include "db/jobs/compaction_report.h"
 
+#include <span>
 #include <string>
 #include <utility>
 
@@ -33,7 +34,7 @@ CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
   return event;
 }
 
-void CountStep(const CompactionPlan& step, const OutputCounts& counts,
+void CountStep(const CompactionPlan& step, const CompactionResult& result,
                absl::Duration time, MetricsRecorder& metrics) {
   if (step.moves())
     return metrics.AddMove(step.output_level, step.inputs.size());
@@ -44,6 +45,7 @@ void CountStep(const CompactionPlan& step, const OutputCounts& counts,
                 step.inputs.size());
     return;
   }
+  const OutputCounts& counts = result.counts;
   metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
   metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
   metrics.Add(Counter::kEntriesExpired, counts.expired);
@@ -52,9 +54,7 @@ void CountStep(const CompactionPlan& step, const OutputCounts& counts,
   metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
   metrics.AddCompaction(
       {.output_level = step.output_level,
-       // Each step reads a part of the inputs. They count with the last step.
-       .read_bytes = step.end.has_value() ? TotalBytes(step.overlapping)
-                                          : step.input_bytes(),
+       .read_bytes = result.read_bytes,
        .written_bytes = counts.bytes_written,
        .entries_in = counts.entries_in,
        .entries_out = counts.entries_out,
@@ -75,8 +75,9 @@ CompactionReport::CompactionReport(const CompactionManagerDeps& deps,
 void CompactionReport::AddStep(const CompactionPlan& step,
                                const CompactionResult& result,
                                absl::Duration time) {
+  const auto outputs = std::span(result.edit.added).first(result.outputs);
   Quietly([&] {
-    for (const VersionEdit::NewTable& added : result.edit.added)
+    for (const VersionEdit::NewTable& added : outputs)
       event_.outputs.push_back(added.table.number);
   });
   const OutputCounts& counts = result.counts;
@@ -84,7 +85,7 @@ void CompactionReport::AddStep(const CompactionPlan& step,
   event_.entries_in += counts.entries_in;
   event_.entries_out += counts.entries_out;
   event_.time += time;
-  CountStep(step, counts, time, deps_.metrics);
+  CountStep(step, result, time, deps_.metrics);
   Quietly([&] {
     if (counts.not_filtered == 0) return;
     deps_.options.info_log->Log(
@@ -94,7 +95,7 @@ void CompactionReport::AddStep(const CompactionPlan& step,
                      counts.not_filtered,
                      " values, because a snapshot still sees them"));
   });
-  for (const VersionEdit::NewTable& added : result.edit.added)
+  for (const VersionEdit::NewTable& added : outputs)
     if (!step.moves()) deps_.output.TellOfTable(added, event_.job, family_);
 }
 

@@ -5,6 +5,7 @@
 
 #include "db/compaction/common_sequence.h"
 #include "db/compaction/compaction_memory.h"
+#include "db/compaction/steps.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
 #include "db/read/expiring_job.h"
@@ -15,6 +16,21 @@
 #include "util/threads/sync_point.h"
 
 namespace lissom {
+namespace {
+
+// Replaces the tables by copies that have what the scheduler needs to know of a
+// finished plan, but do not keep the files on the disk.
+void ForgetFiles(const KeyOrder& order, Version::Level& tables) {
+  for (TablePtr& table : tables) {
+    const auto copy = std::make_shared<TableFile>(nullptr, table->meta());
+    copy->AddLostTime(table->lost_time());
+    for (const std::string& key : table->skip_samples().Sorted(order))
+      copy->skip_samples().Offer(key);
+    table = copy;
+  }
+}
+
+}  // namespace
 
 CompactionManager::Run::Run(CompactionManager& manager, Family& family,
                             CompactionPlan& plan, const Run* paused)
@@ -36,6 +52,9 @@ CompactionManager::Run::Run(CompactionManager& manager, Family& family,
   max_parts_ = manager_.max_parts();
   size_t& target = options_.target_file_size_base;
   target = TargetWithin(options_, deps_.space.budget().max_table_bytes);
+  if (compactions_are_interrupted &&
+      plan.reason == CompactionPlan::Reason::kLevel0Count)
+    target = std::min<size_t>(target, plan.input_bytes() / 3 + 256);
   is_long_ = plan.start_level > 0 &&
              plan.input_bytes() / PlanMaker::kMaxExpandedTargets > target;
 }
@@ -67,38 +86,47 @@ absl::Status CompactionManager::Run::Compact(CompactionReport& report) {
   const DiskSpace::Promise promise(deps_.space,
                                    std::min(plan_.budget, BytesNeeded(plan_)),
                                    MayBorrow(plan_));
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool done, CompactStep(report));
-    if (done) return absl::OkStatus();
-    deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
-    LISSOM_RETURN_IF_ERROR(CheckSpaceForStep());
-  }
+  return RunSteps(report);
 }
 
-absl::StatusOr<bool> CompactionManager::Run::CompactStep(
-    CompactionReport& report) {
-  const absl::Duration start = deps_.metrics.Now() - paused_;
-  CompactionPlan step = FirstStep(plan_);
-  LISSOM_ASSIGN_OR_RETURN(const CompactionResult result, RunAndInstall(step));
-  Quietly([&] {
-    if (step.is_only_an_edit()) return;
-    MoveHotBlocks(*step.version, result.edit, *keyspace_.version(),
-                  [&] { return cancelled_() || ending(); });
-  });
-  manager_.steps_.fetch_add(1, std::memory_order_relaxed);
-  report.AddStep(step, result, deps_.metrics.Now() - paused_ - start);
-  if (!step.end.has_value()) return true;
-  if (family_.reader().dropped()) return DroppedFamilyError();
-  plan_ = AfterStep(std::move(plan_), step, keyspace_.version(),
-                    result.merged_entries);
-  return false;
+absl::Status CompactionManager::Run::RunSteps(CompactionReport& report) {
+  CompactionPlan rest = plan_;
+  while (true) {
+    if (!rest.is_only_an_edit() && ShouldPause()) Pause();
+    const absl::Duration start = deps_.metrics.Now();
+    {
+      const CompactionPlan step = FirstStep(rest);
+      LISSOM_RETURN_IF_ERROR(CheckSpaceFor(step));
+      LISSOM_ASSIGN_OR_RETURN(CompactionResult result, RunAndInstall(step));
+      Quietly([&] {
+        if (step.is_only_an_edit()) return;
+        MoveHotBlocks(*step.version, result.edit, *keyspace_.version(),
+                      [&] { return cancelled_() || ending(); });
+      });
+      manager_.steps_.fetch_add(1, std::memory_order_relaxed);
+      report.AddStep(step, result, deps_.metrics.Now() - start);
+      if (!result.end.has_value()) return absl::OkStatus();
+      if (family_.reader().dropped()) return DroppedFamilyError();
+      if (cancelled_() ||
+          (compactions_are_interrupted && plan_.cancelled == nullptr))
+        return absl::CancelledError("the job was cancelled");
+      DropStep(rest, *std::move(result.end), keyspace_.version());
+    }
+    if (rest.inputs.empty()) return absl::OkStatus();
+    plan_.version = rest.version;
+    plan_.shortcuts.clear();
+    ForgetFiles(keyspace_.order(), plan_.inputs);
+    ForgetFiles(keyspace_.order(), plan_.overlapping);
+    deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
+  }
 }
 
 // An iterator or a flush may still use the tables that the last steps have
 // replaced. The plan then ends before it fills the disk.
-absl::Status CompactionManager::Run::CheckSpaceForStep() {
-  if (deps_.space.obsolete_bytes() == 0) return absl::OkStatus();
-  const uint64_t needed = BytesOfNextStep(plan_);
+absl::Status CompactionManager::Run::CheckSpaceFor(const CompactionPlan& step) {
+  if (!step.begin.has_value() || deps_.space.obsolete_bytes() == 0)
+    return absl::OkStatus();
+  const uint64_t needed = std::min(step.budget, BytesNeeded(step));
   {
     MutexLock lock(deps_.mu);
     if (manager_.SpaceForCompactions().max_budget >= needed)
@@ -114,74 +142,58 @@ absl::Status CompactionManager::Run::CheckSpaceForStep() {
 
 // If a snapshot was taken while a filter changed values, the step runs again.
 // That snapshot is newer than all inputs, so the filter then gets none of them.
-// If the changes are those of earlier steps, the plan ends and its inputs stay.
 absl::StatusOr<CompactionResult> CompactionManager::Run::RunAndInstall(
-    CompactionPlan& step) {
+    const CompactionPlan& step) {
   const auto& filters = options_.compaction_filter_factory;
   const bool keeps_snapshots =
       filters != nullptr && !filters->IgnoresSnapshots();
   // It allocates, and nothing may throw between the merge and its edit.
   const ExpiryTime last_expiry = step.last_expiry();
   const ExpiringJob expiring(deps_.snapshots, step.first_expiry(), last_expiry);
-  SequenceNumber newest =
-      step.skips_filter ? kMaxSequence : deps_.snapshots.Newest();
+  SequenceNumber newest = deps_.snapshots.Newest();
   SequenceNumber common = 0;
   if (const auto [version, flushed] =
           deps_.versions.flushed(keyspace_.family());
       version != nullptr) {
-    common = CommonSequenceOf(step, options_, *version, flushed,
+    common = CommonSequenceOf(step, *version, flushed,
                               deps_.versions.RetiredTablesAbove(
                                   keyspace_.family(), step.output_level));
   }
-  OutputDeps outputs = deps_.output.LimitedOutputs(
+  const OutputDeps outputs = deps_.output.LimitedOutputs(
       keyspace_.source(), IoContext::Priority::kCompaction, cancelled_);
-  // A portion ends after a number of entries or, if they are large, with a
-  // file.
-  const auto poll = [&] {
-    LetLevel0GoFirst();
-    return cancelled_();
-  };
-  outputs.new_file_number = [&] {
-    LetLevel0GoFirst();
-    return deps_.versions.NewFileNumber();
-  };
   while (true) {
     LISSOM_ASSIGN_OR_RETURN(
         CompactionResult result,
-        RunCompaction(outputs, {.plan = step,
-                                .options = options_,
-                                .snapshots = deps_.snapshots.ForJob(),
-                                .cancelled = poll,
-                                .max_parts = max_parts_,
-                                .executor = deps_.options.executor.get(),
-                                .expired_by = expiring.time(),
-                                .expired_earlier = expiring.earlier(),
-                                .newest_snapshot = newest,
-                                .common_sequence = common}));
+        RunCompaction(outputs,
+                      {.plan = step,
+                       .options = options_,
+                       .snapshots = deps_.snapshots.ForJob(),
+                       .cancelled = cancelled_,
+                       .max_parts = max_parts_,
+                       .executor = deps_.options.executor.get(),
+                       .expired_by = expiring.time(),
+                       .expired_earlier = expiring.earlier(),
+                       .newest_snapshot = newest,
+                       .common_sequence = common,
+                       .step_bytes = StepBytes(step, options_),
+                       .should_pause = [this] { return ShouldPause(); }}));
     const OutputCounts& counts = result.counts;
     // Only to the expiry of a value: the wall clock may be far ahead for a
     // moment.
     expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
                                                         : expiring.time());
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
-    const bool changes =
-        keeps_snapshots && counts.filter_removed + counts.filter_changed > 0;
-    const SequenceNumber own = changes ? newest : kMaxSequence;
-    const SequenceNumber earlier =
-        step.end.has_value() ? kMaxSequence : step.filtered_above;
     std::optional<SnapshotList::Pause> pause;
-    if (std::min(own, earlier) < kMaxSequence) {
-      pause.emplace(deps_.snapshots, std::min(own, earlier));
-      newest = deps_.snapshots.Newest();
+    if (keeps_snapshots && counts.filter_removed + counts.filter_changed > 0) {
+      pause.emplace(deps_.snapshots, newest);
+      if (const SequenceNumber now = deps_.snapshots.Newest();
+          now > std::exchange(newest, now)) {
+        pause.reset();
+        result.edit.added.resize(result.outputs);
+        deps_.output.RemoveTables(result.edit);
+        continue;
+      }
     }
-    if (newest > std::min(own, earlier)) {
-      pause.reset();
-      deps_.output.RemoveTables(result.edit);
-      if (newest <= earlier) continue;
-      return Deferred(Deferral::kNewSnapshot,
-                      "a new snapshot sees filtered values");
-    }
-    step.filtered_above = std::min(own, step.filtered_above);
     const absl::Status applied = Install(result.edit, pause.has_value());
     if (applied.ok()) return result;
     pause.reset();
@@ -213,33 +225,36 @@ bool CompactionManager::Run::MayPauseFor(const Family& urgent) const {
   return !keyspace_.LimitReached(*keyspace_.version()).has_value();
 }
 
-void CompactionManager::Run::LetLevel0GoFirst() {
+bool CompactionManager::Run::ShouldPause() {
   const uint64_t shape = manager_.urgent_shape_.load(std::memory_order_relaxed);
-  if (shape == 0 || thread_ != std::this_thread::get_id() ||
-      shape == checked_shape_) {
-    return;
-  }
-  const absl::Duration start = deps_.metrics.Now();
-  if (start < next_pause_ || start == absl::InfiniteDuration()) return;
-  {
-    // Another thread is better, but the executor may have none.
+  if (should_pause_ || shape == 0 || shape == checked_shape_)
+    return should_pause_;
+  const absl::Duration now = deps_.metrics.Now();
+  if (now < next_pause_ || now == absl::InfiniteDuration()) return false;
+  checked_shape_ = shape;
+  Quietly([&] {
     MutexLock lock(deps_.mu);
-    has_waited_for_task_ = manager_.job_.scheduled() && !has_waited_for_task_;
-  }
-  if (has_waited_for_task_) {
-    next_pause_ = start + absl::Milliseconds(100);
-    return;
-  }
-  // The executor may run another part of the same plan during a wait.
-  next_pause_ = absl::InfiniteDuration();
-  bool had_plan = false;
-  Quietly([&] { had_plan = manager_.RunJob(this); });
-  if (!had_plan) checked_shape_ = shape;
+    CompactionScheduler::Conditions conditions = manager_.CurrentConditions();
+    conditions.interrupts = true;
+    manager_.agenda_.Search(conditions, [&](Family& urgent) LISSOM_DB_LOCKED {
+      const Keyspace& keyspace = urgent.keyspace();
+      should_pause_ = should_pause_ || (MayPauseFor(urgent) &&
+                                        keyspace.compactions().HasWork(
+                                            keyspace.version(), conditions));
+      return false;  // It would lose its turn.
+    });
+  });
+  return should_pause_;
+}
+
+void CompactionManager::Run::Pause() {
+  const absl::Duration start = deps_.metrics.Now();
+  Quietly([&] { manager_.RunJob(this); });
   const absl::Duration pause = deps_.metrics.Now() - start;
-  paused_ += pause;
   // Writes may wait for a plan that is due by size, too. It keeps half the
   // time.
   next_pause_ = start + pause + pause / (plan_.score > 0 ? 1 : 3);
+  should_pause_ = false;
 }
 
 }  // namespace lissom

@@ -146,10 +146,11 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
     deps_.metrics.Add(Counter::kRateLimitedBytes, part);
     return part;
   }
-  if (cancelled() && priority == IoContext::Priority::kCompaction) {
+  if (cancelled() && priority == IoContext::Priority::kCompaction &&
+      !deps_.state.stopping()) {
     return absl::CancelledError("the job was cancelled");
   }
-  return bytes;  // Close or Resume waits for this flush, so it has no limit.
+  return bytes;  // Close or Resume waits for this table, so it has no limit.
 }
 
 // A limiter does not tell its rate. It may grant a burst after a pause, but if

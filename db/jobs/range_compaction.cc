@@ -119,8 +119,8 @@ std::vector<uint64_t> RangeCompaction::BlobFilesToEmpty(
   }
   for (const BlobSet::Entry& file : version->blobs().files()) {
     const uint64_t in_range = bytes_in_range[file.number];
-    // A compaction in steps makes records count twice, which may hide dead
-    // bytes. So too many live bytes count as well.
+    // An interrupted compaction of release 0.7.0 made records count twice,
+    // which may hide dead bytes. So too many live bytes count as well.
     const bool may_have_dead =
         file.live_bytes + kBlobHeaderBytes != file.file->info().size;
     if ((all_of_range && in_range > 0) ||
@@ -164,23 +164,25 @@ absl::Status RangeCompaction::EmptyBlobFiles() {
   return absl::OkStatus();
 }
 
-// The file of a trimmed table may still have the keys before its first. Its
-// properties say where these begin.
-absl::Status RangeCompaction::AddTrimmedTables(
-    const Version& version, std::set<uint64_t>& tables) const {
+// The file of a trimmed or partial table may still have the keys before its
+// first. Its properties say where these begin.
+absl::StatusOr<std::vector<FileId>> RangeCompaction::FilesWithDeadStarts()
+    const {
+  const BorrowedVersion version(deps_.cleaner, keyspace_);
+  std::vector<FileId> files;
   const KeyOrder& order = keyspace_.order();
   const auto is_trimmed_after_begin = [&](const TableMetadata& table) {
-    return table.trimmed_bytes != 0 &&
+    return table.size != table.file_size() &&
            (!begin_.has_value() ||
             order.CompareUser(*begin_, table.smallest.user_key) < 0);
   };
-  for (const auto& table : TablesWhere(version, is_trimmed_after_begin)) {
+  for (const auto& table : TablesWhere(*version, is_trimmed_after_begin)) {
     LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table->Pin());
     const std::string& first = pin.get()->properties().smallest.user_key;
     if (!end_.has_value() || order.CompareUser(first, *end_) <= 0)
-      tables.insert(table->meta().number);
+      files.push_back(table->meta().id);
   }
-  return absl::OkStatus();
+  return files;
 }
 
 // The tables of a compaction that began before the call may inherit a
@@ -190,6 +192,8 @@ absl::Status RangeCompaction::RewriteTablesWithRemains() {
     MutexLock lock(deps_.mu);
     return CheckInterrupted();
   };
+  // A table that is cut later has nothing to erase any more.
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<FileId> cut, FilesWithDeadStarts());
   while (true) {
     ManualCompaction::Request request;
     {
@@ -200,10 +204,12 @@ absl::Status RangeCompaction::RewriteTablesWithRemains() {
             found,
             TablesWithPhrasesOf(*version, begin_, end_, check_interrupted));
       }
-      LISSOM_RETURN_IF_ERROR(AddTrimmedTables(*version, found));
       // The request may outlive this object.
-      request.only = [found, all = is_thorough()](const TableMetadata& table) {
+      request.only = [found, cut,
+                      all = is_thorough()](const TableMetadata& table) {
         return found.contains(table.number) ||
+               (table.size != table.file_size() &&
+                std::ranges::count(cut, table.id) > 0) ||
                (all && table.has_value_dictionaries);
       };
       if (TablesWhere(*version, request.only).empty()) return absl::OkStatus();

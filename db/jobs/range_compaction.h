@@ -4,7 +4,7 @@
 //   copies in                  any call                 a thorough call
 //   blob files with dead bytes those of only the range  all of the family
 //   shared dictionaries        found by their origins   all of the family
-//   starts of trimmed tables   yes                      yes
+//   starts of partial tables   yes                      yes
 //   bounds of range deletes    no                       yes
 //   the manifest               no                       yes
 //   files that jobs still use  yes                      yes
@@ -18,12 +18,12 @@
 
 #include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "lissom/options.h"
@@ -55,8 +55,7 @@ class RangeCompaction {
   absl::Status DropRangeDeletes(SequenceNumber old_through);
   std::vector<uint64_t> BlobFilesToEmpty(bool all_of_range) const;
   absl::Status EmptyBlobFiles();
-  absl::Status AddTrimmedTables(const Version& version,
-                                std::set<uint64_t>& tables) const;
+  absl::StatusOr<std::vector<FileId>> FilesWithDeadStarts() const;
   absl::Status RewriteTablesWithRemains();
   absl::Status RenewManifest();
   absl::Status RemoveReplacedFiles();

@@ -74,6 +74,12 @@ std::string Text(bool begin, const CompactionEvent& e) {
     return absl::StrCat(compaction, e.move ? " moves (" : " begins (", e.reason,
                         "): ", inputs);
   }
+  if (absl::IsCancelled(e.status)) {
+    return absl::StrCat(compaction, " stopped after ", DurationText(e.time),
+                        " and keeps ", Counted(e.outputs.size(), "table"),
+                        " of ", BytesText(e.written_bytes), ": ",
+                        Plain(e.status));
+  }
   if (!e.status.ok()) {
     return absl::StrCat(compaction, " failed after ", DurationText(e.time),
                         ": ", Plain(e.status));

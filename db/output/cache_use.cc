@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -131,15 +133,24 @@ void MoveHotBlocks(const Version& before, const VersionEdit& edit,
                    const Version& after,
                    const std::function<bool()>& cancelled) {
   std::vector<const TableFile*> added;
+  std::optional<std::string_view> end;  // Where a step has ended.
   for (const VersionEdit::NewTable& table : edit.added) {
+    if (table.table.is_partial()) {
+      end = table.table.smallest.user_key;
+      continue;
+    }
     // Another compaction may have taken it since.
     const TableFile* const file =
         TableWithNumber(after, table.level, table.table.number);
     if (file != nullptr) added.push_back(file);
   }
   const auto replace = [&](const HotBlock& hot) {
-    return cancelled() ? absl::CancelledError()
-                       : CacheSuccessorsIn(added, after.order(), hot);
+    // The blocks that a partial table has left stay in the cache.
+    const bool is_left =
+        end.has_value() && after.order().CompareUser(hot.first_key, *end) >= 0;
+    return is_left || cancelled()
+               ? absl::CancelledError()
+               : CacheSuccessorsIn(added, after.order(), hot);
   };
   for (const VersionEdit::RemovedTable& table : edit.removed) {
     const TableFile* const file =
@@ -147,7 +158,9 @@ void MoveHotBlocks(const Version& before, const VersionEdit& edit,
     if (file == nullptr) continue;
     // The compaction has just read it, so it is usually open.
     const absl::StatusOr<TablePin> pin = file->Pin({.cache_only = true});
-    if (pin.ok() && !TakeHotBlocks(*pin->get(), replace).ok()) return;
+    if (cancelled()) return;
+    // An error only ends the work on this table.
+    if (pin.ok()) TakeHotBlocks(*pin->get(), replace).IgnoreError();
   }
 }
 

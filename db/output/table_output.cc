@@ -10,7 +10,9 @@
 #include "db/output/covers.h"
 #include "db/output/operand_writer.h"
 #include "table/block/cache_filler.h"
+#include "table/merging_iterator.h"
 #include "util/check.h"
+#include "util/excess.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
@@ -214,6 +216,18 @@ absl::Status TableOutput::PassRangeDeletes(
          IsLargeEnough(at_boundary);
 }
 
+bool TableOutput::IsFullBefore(std::string_view user_key) {
+  return ShouldCutBefore(user_key);
+}
+
+uint64_t TableOutput::weight() const {
+  uint64_t weight = builder_ == nullptr ? 0
+                                        : builder_->EstimatedFileSize() +
+                                              BlobWeight(blobs_.table_bytes());
+  for (const TableMetadata& table : tables_) weight += table.weight();
+  return weight;
+}
+
 bool TableOutput::IsLargeEnough(bool at_boundary) {
   constexpr int64_t kStride = 32 << 10;
   const uint64_t size =
@@ -334,6 +348,8 @@ TableOutput::StartBlobFile() {
   LISSOM_ASSIGN_OR_RETURN(const std::vector<BlobUse> uses,
                           blobs_.FinishTable());
   builder_->SetBlobFiles(uses);
+  if (options_.step_notes != nullptr && limit.has_value())
+    builder_->SetStepNotes(options_.step_notes(*limit));
   LISSOM_ASSIGN_OR_RETURN(TableSummary summary, builder_->Finish(limit));
   builder_.reset();
   tables_.push_back(TableMetadataOf(numbers_.back(), id_, std::move(summary)));
@@ -360,13 +376,14 @@ uint64_t TableOutput::CreationTime() const {
 }
 
 [[gnu::cold]] absl::StatusOr<std::vector<TableMetadata>>
-TableOutput::FinishTables(uint64_t entries) {
+TableOutput::FinishTables(uint64_t entries,
+                          std::optional<std::string_view> end) {
   LISSOM_DCHECK(!finished_);
   if (options_.range_deletes != nullptr) {
-    LISSOM_RETURN_IF_ERROR(PassRangeDeletes(std::nullopt));
+    LISSOM_RETURN_IF_ERROR(PassRangeDeletes(end));
   }
   if (builder_ != nullptr || options_.range_deletes != nullptr) {
-    LISSOM_RETURN_IF_ERROR(FinishTable(std::nullopt));
+    LISSOM_RETURN_IF_ERROR(FinishTable(end));
   }
   LISSOM_RETURN_IF_ERROR(Check(entries));
   return std::move(tables_);
@@ -413,11 +430,72 @@ absl::Status ReadValue(InternalIterator& it, EntryKind kind,
   return it.LoadValue(value);
 }
 
-// Adds the entries that the filter keeps to the output. Counts the entries read
-// and dropped.
-absl::Status Feed(const PartInput& input, EntryFilter& filter,
-                  TableOutput& output, OutputCounts& counts) {
-  constexpr uint64_t kEntriesBetweenPolls = 1024;
+// Polls the callbacks of a merge, and finds the key at which it ends early.
+class Pacer {
+ public:
+  Pacer(const PartInput& input, TableOutput& output)
+      : input_(input), output_(output) {}
+
+  // Call it for each entry. It polls after 1024 entries or 1 MiB of values, and
+  // when a table was finished. False: the merge is cancelled.
+  bool GoesOn() {
+    return (--until_poll_ > 0 && tables_ == output_.finished_tables()) ||
+           Poll();
+  }
+  void NoteValue(size_t bytes) {
+    until_poll_ -= static_cast<int64_t>(bytes >> 10);
+  }
+  // Requires: all older keys are in the output, and this one is not.
+  bool EndsBefore(std::string_view user_key) {
+    return end_ != EarlyEnd::kNo && MayEndBefore(user_key);
+  }
+
+ private:
+  [[gnu::noinline]] bool Poll() {
+    until_poll_ = 1024;
+    tables_ = output_.finished_tables();
+    if (input_.cancelled != nullptr && input_.cancelled()) return false;
+    if (input_.early_end != nullptr) end_ = input_.early_end();
+    return true;
+  }
+
+  [[gnu::noinline]] bool MayEndBefore(std::string_view user_key) {
+    // The manifest gets a copy of the key for each input.
+    constexpr size_t kMaxKeyBytes = size_t{64} << 10;
+    if (!output_.has_open_table() || user_key.size() > kMaxKeyBytes)
+      return false;
+    return end_ == EarlyEnd::kAtNextKey ||
+           (output_.order().CompareUser(user_key, input_.last_early_end) < 0 &&
+            output_.IsFullBefore(user_key));
+  }
+
+  const PartInput& input_;
+  TableOutput& output_;
+  int64_t until_poll_ = 0;
+  size_t tables_ = 0;  // At the last poll.
+  EarlyEnd end_ = EarlyEnd::kNo;
+};
+
+void CountEntry(const PartInput& input, const InternalEntry& entry) {
+  if (input.sources.empty()) return;
+  SourceCounts& source =
+      input
+          .sources[input.sources.size() > 1 ? SourceOfEntry(input.entries) : 0];
+  ++source.entries;
+  const EntryKind kind = entry.key.kind();
+  if (kind == EntryKind::kPut) return;
+  if (kind == EntryKind::kDelete) ++source.tombstones;
+  if (kind == EntryKind::kMerge) ++source.merge_operands;
+  if (BlobReference reference; IsApart(kind) && reference.Decode(entry.value))
+    source.blob_bytes[reference.file] += reference.record_bytes();
+}
+
+}  // namespace
+
+absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
+                      TableOutput& output, OutputResult& result) {
+  OutputCounts& counts = result.counts;
+  Pacer pacer(input, output);
   InternalIterator& it = input.entries;
   OperandWriter operands(input, output, counts);
   const bool has_rules = input.rules.any();
@@ -436,10 +514,7 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
         output.order().CompareUser(key.user_key, *input.end) >= 0) {
       break;
     }
-    if (counts.entries_in++ % kEntriesBetweenPolls == 0 &&
-        input.cancelled != nullptr && input.cancelled()) {
-      return absl::CancelledError("the job was cancelled");
-    }
+    if (!pacer.GoesOn()) return absl::CancelledError("the job was cancelled");
     const EntryFilter::Verdict verdict = filter.Judge(key);
     if (operands.pending() && verdict != EntryFilter::Verdict::kFold) {
       // An obsolete tombstone says that the key has no older version. So does a
@@ -451,6 +526,10 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
     }
     if (filter.at_new_key()) {
       key_has_output = false;
+      if (pacer.EndsBefore(key.user_key)) {
+        result.early_end = key.user_key;
+        break;
+      }
     } else if (key.sequence() > TrailerSequence(newer_trailer)) {
       // The builder does not see dropped entries, so it cannot find this error.
       // Without this check the newer version would be lost.
@@ -458,6 +537,8 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
           absl::StrCat("versions out of order at ", DebugString(key)));
     }
     newer_trailer = key.trailer;
+    ++counts.entries_in;
+    CountEntry(input, entry);
     switch (verdict) {
       case EntryFilter::Verdict::kKeep: {
         const CompressedValue* const compressed =
@@ -465,6 +546,8 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
                                                     : nullptr;
         if (compressed == nullptr)
           LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
+        pacer.NoteValue(compressed != nullptr ? compressed->size
+                                              : value.size());
         if (key_has_output) output.NoteOldVersion(key, value, compressed);
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,
@@ -506,31 +589,28 @@ absl::Status Feed(const PartInput& input, EntryFilter& filter,
                             : absl::OkStatus();
 }
 
-// in = out + dropped + folded: the tables must have exactly the other entries.
-void CountOutput(OutputCounts& counts) {
+absl::Status FinishPart(TableOutput& output, OutputResult& result) {
+  OutputCounts& counts = result.counts;
+  // in = out + dropped + folded: the tables must have exactly the other
+  // entries.
   counts.entries_out = counts.entries_in - counts.shadowed -
                        counts.obsolete_tombstones - counts.folded;
-}
-
-void CountBytes(TableOutput& output, OutputResult& result) {
-  result.counts.blob_bytes_read = output.blobs().bytes_read();
+  LISSOM_ASSIGN_OR_RETURN(
+      result.tables, output.FinishTables(counts.entries_out, result.early_end));
+  counts.blob_bytes_read = output.blobs().bytes_read();
   for (const TableMetadata& table : result.tables) {
-    result.counts.bytes_written += table.size;
-    result.counts.blob_bytes_written += table.own_blob_bytes();
+    counts.bytes_written += table.size;
+    counts.blob_bytes_written += table.own_blob_bytes();
   }
+  return absl::OkStatus();
 }
-
-}  // namespace
 
 absl::StatusOr<OutputResult> MergePart(const PartInput& input,
                                        EntryFilter& filter,
                                        TableOutput& output) {
   OutputResult result;
-  LISSOM_RETURN_IF_ERROR(Feed(input, filter, output, result.counts));
-  CountOutput(result.counts);
-  LISSOM_ASSIGN_OR_RETURN(result.tables,
-                          output.FinishTables(result.counts.entries_out));
-  CountBytes(output, result);
+  LISSOM_RETURN_IF_ERROR(FeedPart(input, filter, output, result));
+  LISSOM_RETURN_IF_ERROR(FinishPart(output, result));
   return result;
 }
 
@@ -538,6 +618,22 @@ absl::Status CheckEntriesRead(uint64_t read, uint64_t expected) {
   if (read == expected) return absl::OkStatus();
   return absl::InternalError(
       absl::StrCat("the inputs gave ", read, " entries instead of ", expected));
+}
+
+[[gnu::cold]] void SourceCounts::Add(const SourceCounts& part) {
+  entries += part.entries;
+  tombstones += part.tombstones;
+  merge_operands += part.merge_operands;
+  for (const auto& [file, bytes] : part.blob_bytes) blob_bytes[file] += bytes;
+}
+
+[[gnu::cold]] void SourceCounts::Subtract(const TableMetadata& table) {
+  entries -= table.entries;
+  // In a trimmed table of an older release, these two may be too high.
+  tombstones = Excess(tombstones, table.tombstones);
+  merge_operands = Excess(merge_operands, table.merge_operands);
+  for (const BlobUse& use : table.blob_files)
+    blob_bytes[use.file.number] -= use.bytes;
 }
 
 [[gnu::cold]] void OutputCounts::Add(const OutputCounts& part) {

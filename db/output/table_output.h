@@ -30,8 +30,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -115,9 +117,10 @@ struct OutputOptions {
   bool fill_cache = false;
   bool fill_indexes = false;  // The same only for indexes and filters.
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
-  // The tables that the same edit removes, for repairs. Each new table names
-  // all.
+  // The tables that the same edit may remove, for repairs. Each new table names
+  // all, and has the notes for the limit of its largest end. These may be null.
   std::vector<ReplacedTable> replaces = {};
+  std::function<StepNotes(const EndLimit&)> step_notes = nullptr;
   BlobOutputOptions blobs = {};
   SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
   bool is_bottommost = false;          // As in TableProperties.
@@ -161,6 +164,8 @@ struct OutputCounts {
 struct OutputResult {
   std::vector<TableMetadata> tables;  // In key order.
   OutputCounts counts;
+  // If the merge has ended early: the first user key that it has not merged.
+  std::optional<std::string> early_end = std::nullopt;
 };
 
 class TableOutput {
@@ -195,9 +200,18 @@ class TableOutput {
   absl::StatusOr<std::vector<TableMetadata>> Finish(uint64_t entries);
 
   // The same in two steps, for several outputs that are installed together or
-  // not at all. The output owns the files until Release.
-  absl::StatusOr<std::vector<TableMetadata>> FinishTables(uint64_t entries);
+  // not at all. The output owns the files until Release. With `end`, the range
+  // deletes from that key on are left out.
+  absl::StatusOr<std::vector<TableMetadata>> FinishTables(
+      uint64_t entries, std::optional<std::string_view> end = std::nullopt);
   void Release() { finished_ = true; }
+
+  size_t finished_tables() const { return tables_.size(); }
+  // About what was written so far, by TableMetadata::weight.
+  uint64_t weight() const;
+  bool has_open_table() const { return builder_ != nullptr; }
+  // Would a new table begin with this key? Requires: it is a new user key.
+  bool IsFullBefore(std::string_view user_key);
 
   BlobOutput& blobs() { return blobs_; }
   const KeyOrder& order() const { return deps_.source.order; }
@@ -261,6 +275,21 @@ class TableOutput {
       options_.range_deletes != nullptr || options_.cuts.any();
 };
 
+// What a merge has read from one of its sorted sources.
+struct SourceCounts {
+  uint64_t entries = 0;
+  uint64_t tombstones = 0;
+  uint64_t merge_operands = 0;
+  std::map<uint64_t, uint64_t> blob_bytes = {};  // By the number of the file.
+
+  void Add(const SourceCounts& part);
+  void Subtract(const TableMetadata& table);  // Requires: it was read.
+};
+
+// When a merge should end before its input does. It only ends between two user
+// keys, and only while a table is open.
+enum class EarlyEnd : uint8_t { kNo, kWhenTableIsFull, kAtNextKey };
+
 // A part of the input of a merge, with the user keys in [begin, end). nullopt:
 // there is no limit. The caller adds up the entries of all parts.
 struct PartInput {
@@ -270,6 +299,13 @@ struct PartInput {
   std::function<bool()> cancelled;  // Called now and then. May be null.
   ValueRules rules = {};
   bool keeps_compressed = false;  // As in the TableReadOptions of `entries`.
+  // Called after `cancelled`, and for each new table. May be null.
+  std::function<EarlyEnd()> early_end = nullptr;
+  // kWhenTableIsFull applies only before this key.
+  std::string_view last_early_end = {};
+  // If not empty, it has an element for each source of `entries`
+  // (SourceOfEntry), which counts what was read before the end.
+  std::span<SourceCounts> sources = {};
 };
 
 // Writes the entries that `filter` keeps to `output`, and finishes its tables.
@@ -280,6 +316,10 @@ struct PartInput {
 absl::StatusOr<OutputResult> MergePart(const PartInput& input,
                                        EntryFilter& filter,
                                        TableOutput& output);
+// The two halves of MergePart. The second one finishes the last table.
+absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
+                      TableOutput& output, OutputResult& result);
+absl::Status FinishPart(TableOutput& output, OutputResult& result);
 // kInternal: the inputs returned too few or too many entries.
 absl::Status CheckEntriesRead(uint64_t read, uint64_t expected);
 

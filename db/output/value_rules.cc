@@ -12,6 +12,7 @@
 #include "util/coding.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/threads/thread_pool.h"
 
 namespace lissom {
 namespace {
@@ -43,7 +44,11 @@ absl::Status AddFiltered(CompactionFilter& filter, const InternalKeyView& key,
                          ExpiryTime expiry, const EntryPlace& place,
                          TableOutput& output, OutputCounts& counts) {
   std::string changed;
-  switch (filter.Filter(key.user_key, bare, &changed)) {
+  const auto ask_filter = [&] {
+    const ThreadPool::Callback callback;
+    return filter.Filter(key.user_key, bare, &changed);
+  };
+  switch (ask_filter()) {
     case CompactionFilter::Decision::kKeep:
       return AddUnchanged(key, value, place, output);
     case CompactionFilter::Decision::kRemove:
@@ -111,7 +116,7 @@ absl::Status AddByRules(const ValueRules& rules, const InternalKeyView& key,
     if (!loaded) return AddUnchanged(key, value, place, output);
     bare = loaded->value();
   }
-  rules.filter->NoteExpiry(expiry);
+  if (rules.expiry_aware != nullptr) rules.expiry_aware->NoteExpiry(expiry);
   return AddFiltered(*rules.filter, key, value, bare, expiry, place, output,
                      counts);
 }

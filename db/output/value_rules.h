@@ -26,7 +26,9 @@ struct ValueRules {
   ExpiryTime expired_by = 0;
   // So have these, by their sequence. May be null.
   const ExpiredTimes* expired_earlier = nullptr;
-  ExpiryAwareFilter* filter = nullptr;  // May be null.
+  CompactionFilter* filter = nullptr;  // May be null.
+  // The same filter, if it is of this kind.
+  ExpiryAwareFilter* expiry_aware = dynamic_cast<ExpiryAwareFilter*>(filter);
   // The filter gets only values that are newer than this sequence.
   SequenceNumber newest_snapshot = 0;
 

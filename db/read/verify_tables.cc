@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "db/filename.h"
+#include "db/history/visibility.h"
 #include "table/properties.h"
 #include "util/error.h"
 #include "util/status_macros.h"
@@ -28,6 +29,19 @@ bool AreTrue(const std::vector<Cover>& covers, const RangeDeletes& ranges) {
   });
 }
 
+// Are the counts of a partial table those of the entries that it has left?
+absl::StatusOr<bool> HasItsRest(const TableMetadata& said,
+                                const TableReader& table) {
+  uint64_t entries = 0;
+  BlobUseCheck blobs(said.blob_files);
+  const std::unique_ptr<InternalIterator> it = table.NewIterator(kVerify);
+  for (it->SeekToFirst(); it->Valid(); it->Next(), ++entries) {
+    if (IsApart(it->key().kind()) && !blobs.Add(it->value())) return false;
+  }
+  LISSOM_RETURN_IF_ERROR(it->status());
+  return entries == said.entries && blobs.IsComplete();
+}
+
 // Does the table match what the manifest says about it?
 absl::Status CompareWithManifest(const std::string& path,
                                  const TableMetadata& said,
@@ -35,7 +49,10 @@ absl::Status CompareWithManifest(const std::string& path,
                                  const EntryCounts& counts) {
   const TableProperties& found = table.properties();
   // The other properties are those of the whole file.
-  if (said.trimmed_bytes != 0 && said.largest == found.largest) {
+  if (said.is_partial()) {
+    LISSOM_ASSIGN_OR_RETURN(const bool matches, HasItsRest(said, table));
+    if (matches && said.largest == found.largest) return absl::OkStatus();
+  } else if (said.trimmed_bytes != 0 && said.largest == found.largest) {
     return absl::OkStatus();
   }
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,

@@ -220,7 +220,8 @@ class Repairer {
       if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
       LISSOM_ASSIGN_OR_RETURN(const bool has_values,
                               blobs_.AreWhole(table.meta));
-      if (!status.ok() || !has_values) damaged_.insert(table.meta.number);
+      if (!status.ok() || !has_values || table.compacted_through.has_value())
+        damaged_.insert(table.meta.number);
     }
     return absl::OkStatus();
   }
@@ -274,7 +275,7 @@ class Repairer {
     ManifestState& state = job_.state();
     if (!remains_.has_state) state.database_id = job_.NewFileId();
     NoteFamiliesOfLogs();
-    tables_ = survey.Choose(*logs_);
+    LISSOM_ASSIGN_OR_RETURN(tables_, survey.Choose(*logs_));
     // Memtables are flushed oldest first. So a family's tables have all its
     // changes up to their newest one.
     std::map<uint32_t, SequenceNumber> flushed;

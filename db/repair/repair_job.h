@@ -45,6 +45,9 @@ struct SavedTable {
   uint64_t original = 0;  // The number of the table that it was saved from.
   bool is_bottommost =
       false;  // As in its properties, if the levels are unknown.
+  // Compactions have replaced its entries up to this user key, but `meta` does
+  // not say so.
+  std::optional<std::string> compacted_through = std::nullopt;
 };
 
 // Returns the order whose comparator has this name: that of the options for the

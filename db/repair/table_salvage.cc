@@ -87,6 +87,7 @@ class TableSalvager {
         blobs_(blobs),
         table_(table.meta),
         level_(table.level),
+        compacted_through_(table.compacted_through),
         source_(*job.SourceOf(table)),
         last_key_(table_.smallest.user_key) {}
 
@@ -264,6 +265,11 @@ class TableSalvager {
     cursor.Attach(block.get());
     for (cursor.SeekToFirst(); cursor.Valid(); cursor.Next()) {
       InternalKeyView key = cursor.key();
+      if (WasCompacted(key.user_key)) {
+        loss_ =
+            absl::OkStatus();  // The blocks before it are not needed either.
+        continue;
+      }
       // Without the tail the fetcher does not move the sequences.
       if (table_.global_sequence != 0) {
         key.trailer = PackTrailer(table_.global_sequence, key.kind());
@@ -276,6 +282,14 @@ class TableSalvager {
       ++saved_;
     }
     return absl::OkStatus();
+  }
+
+  bool WasCompacted(std::string_view key) const {
+    const KeyOrder& order = source_.order;
+    return (table_.is_partial() &&
+            order.CompareUser(key, table_.smallest.user_key) < 0) ||
+           (compacted_through_.has_value() &&
+            order.CompareUser(key, *compacted_through_) <= 0);
   }
 
   absl::Status SaveEntry(InternalKeyView key, std::string_view value,
@@ -336,6 +350,7 @@ class TableSalvager {
   BlobSalvage& blobs_;
   const TableMetadata& table_;
   const int level_;
+  const std::optional<std::string>& compacted_through_;
   const TableSource& source_;
   TableOutput* output_ = nullptr;
   uint64_t next_ = 0;     // Where the next data block begins.

@@ -1,6 +1,7 @@
 #include "db/repair/table_survey.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -26,6 +27,8 @@ absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers,
     if (found == found_.end()) continue;
     found->second.meta = entry.table;
     found->second.is_listed = true;
+    if (entry.table.is_partial())
+      NotePartial({entry.table.number, entry.table.steps, entry.table.entries});
   }
   LeaveOutCompacted(blobs);
   LeaveOutLinksOfTrims();
@@ -61,22 +64,43 @@ absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
   found.is_bottommost = properties.is_bottommost;
   found.second_half = properties.second_half;
   if (properties.replaces.empty()) return absl::OkStatus();
-  std::vector<uint64_t> inputs;
-  inputs.reserve(properties.replaces.size());
+  const StepNotes& notes = properties.step;
+  Inputs inputs;
   for (const ReplacedTable& input : properties.replaces) {
-    inputs.push_back(input.number);
+    inputs[input.number] = 0;
+    inputs_.insert(input.number);
   }
-  inputs_.insert(inputs.begin(), inputs.end());
-  compactions_[inputs].numbers.push_back(number);
+  for (const PartialTable& table : notes.before) {
+    NotePartial(table);
+    if (inputs.contains(table.number)) inputs[table.number] = table.steps;
+  }
+  Outputs& outputs = compactions_[inputs];
+  outputs.numbers.push_back(number);
+  if (!notes.after.empty()) outputs.after = notes.after;
+  for (const uint64_t input : notes.unreached) inputs.erase(input);
+  for (const auto& [input, steps] : inputs) outputs.reached.insert(input);
   return absl::OkStatus();
 }
 
+void TableSurvey::NotePartial(const PartialTable& table) {
+  PartialTable& latest = partial_[table.number];
+  latest = std::max(latest, table);
+}
+
+// Returns how many steps are known to have ended inside the table.
+uint64_t TableSurvey::StepsIn(uint64_t table) const {
+  const auto found = partial_.find(table);
+  return found == partial_.end() ? 0 : found->second.steps;
+}
+
 // Requires: all inputs exist.
-bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs,
-                                   const Outputs& outputs,
+bool TableSurvey::HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs,
                                    const std::vector<uint64_t>& blobs) const {
   std::set<uint64_t> gone;
-  for (const uint64_t input : inputs) {
+  for (const auto& [input, steps] : inputs) {
+    // An earlier step may have freed the file. That does no harm if this step
+    // has written its last table.
+    if (steps > 0 && outputs.after.empty()) continue;
     for (const BlobUse& use : found_.at(input).meta.blob_files) {
       if (!std::ranges::binary_search(blobs, use.file.number)) {
         gone.insert(use.file.number);
@@ -92,27 +116,61 @@ bool TableSurvey::HasFreedBlobFile(const std::vector<uint64_t>& inputs,
 }
 
 void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
-  const auto is_gone = [this](uint64_t input) {
-    return !found_.contains(input) || remains_.removed.contains(input);
+  const auto has_changed = [this](const Inputs::value_type& input) {
+    const auto& [number, steps] = input;
+    return !found_.contains(number) || remains_.removed.contains(number) ||
+           StepsIn(number) > steps;
   };
   const auto was_installed = [this](uint64_t output) {
     return found_.at(output).is_listed || inputs_.contains(output) ||
            remains_.removed.contains(output);
   };
   for (auto& [inputs, outputs] : compactions_) {
-    outputs.took_effect = std::ranges::any_of(inputs, is_gone) ||
+    outputs.took_effect = std::ranges::any_of(inputs, has_changed) ||
                           std::ranges::any_of(outputs.numbers, was_installed) ||
                           HasFreedBlobFile(inputs, outputs, blobs);
-    for (const uint64_t number :
-         outputs.took_effect ? inputs : outputs.numbers) {
+    if (!outputs.took_effect) {
+      for (const uint64_t number : outputs.numbers)
+        found_.at(number).is_left_out = true;
+      continue;
+    }
+    for (const PartialTable& table : outputs.after) NotePartial(table);
+    for (const uint64_t number : outputs.reached) {
       const auto found = found_.find(number);
-      if (found == found_.end()) continue;
-      if (outputs.took_effect && !found->second.is_left_out) {
-        found->second.replaced_by = &outputs;
-      }
+      if (found == found_.end() || StepsIn(number) > inputs.at(number))
+        continue;
+      if (!found->second.is_left_out) found->second.replaced_by = &outputs;
       found->second.is_left_out = true;
     }
   }
+}
+
+// Counts backwards, because the start of the file may be unreadable.
+absl::Status TableSurvey::FindCompactedKeys(SavedTable& table) {
+  TableMetadata& meta = table.meta;
+  if (StepsIn(meta.number) <= meta.steps) return absl::OkStatus();
+  const uint64_t left = partial_.at(meta.number).entries;
+  const TableSource& source = *job_.SourceOf(table);
+  const absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenTableReader(
+      source, meta, source.cache, /*cache_key=*/0, kRepairReads.io);
+  absl::Status status = reader.status();
+  if (status.ok()) {
+    const std::unique_ptr<InternalIterator> it =
+        (*reader)->NewIterator({.fill_cache = false, .io = kRepairReads.io});
+    it->SeekToLast();
+    for (uint64_t n = 0; n < left && it->Valid(); ++n) it->Prev();
+    if (it->Valid()) {
+      table.compacted_through = it->key().user_key;
+      meta.entries = left;
+    }
+    status = it->status();
+  }
+  if (!absl::IsDataLoss(status)) return status;
+  job_.Hurt(HurtRange::Kind::kOlderValues, job_.NameOf(meta.family), meta,
+            absl::StrCat(status.message(),
+                         "; it is not known which of its entries a compaction "
+                         "has replaced"));
+  return absl::OkStatus();
 }
 
 // A trim (table_trim.h) copies the first entries of an ingested table, and then
@@ -233,7 +291,8 @@ bool TableSurvey::Fits(const Found& table) const {
          (!table.is_ingested || job_.state().last_family == 0);
 }
 
-std::vector<SavedTable> TableSurvey::Choose(const LogSalvage& logs) {
+absl::StatusOr<std::vector<SavedTable>> TableSurvey::Choose(
+    const LogSalvage& logs) {
   using Kind = HurtRange::Kind;
   LeaveOutHalfFlushes(logs);
   std::vector<SavedTable> chosen;
@@ -274,6 +333,8 @@ std::vector<SavedTable> TableSurvey::Choose(const LogSalvage& logs) {
       chosen.push_back(std::move(saved));
     }
   }
+  for (SavedTable& table : chosen)
+    LISSOM_RETURN_IF_ERROR(FindCompactedKeys(table));
   ReportMissing();
   return chosen;
 }
@@ -283,7 +344,7 @@ std::vector<SavedTable> TableSurvey::Choose(const LogSalvage& logs) {
 void TableSurvey::CheckReplaced(const Found& input) {
   if (!input.is_listed && (!input.damage.ok() || input.is_ingested)) return;
   const KeyOrder& order = job_.sources().at(input.meta.family)->order;
-  bool has_first = false;
+  bool has_first = StepsIn(input.meta.number) > 0;  // Earlier steps have it.
   bool has_last = false;
   for (const uint64_t number : input.replaced_by->numbers) {
     const Found& output = found_.at(number);

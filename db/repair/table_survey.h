@@ -9,6 +9,12 @@
 // may not be. A blob file that is gone counts like an input, if only inputs
 // refer to it.
 //
+// A step of a compaction (db/compaction/steps.h) names inputs that it may not
+// remove. Such an input stays if no output has reached it, or if any table says
+// that the step has made it partial. Only the entries at the end of its file
+// count then. Its earlier range deletes may count, too, because they only hide
+// entries that the step has dropped.
+//
 // Threads: thread-compatible. It only reads.
 #ifndef LISSOM_DB_REPAIR_TABLE_SURVEY_H_
 #define LISSOM_DB_REPAIR_TABLE_SURVEY_H_
@@ -47,14 +53,18 @@ class TableSurvey {
   ManifestState State() const;
   // Returns the tables that count, and reports what the others may have had.
   // Requires: the job has State(). Its last_family includes those of the logs.
-  std::vector<SavedTable> Choose(const LogSalvage& logs);
+  absl::StatusOr<std::vector<SavedTable>> Choose(const LogSalvage& logs);
 
  private:
   // The outputs of one compaction.
   struct Outputs {
     std::vector<uint64_t> numbers;
+    std::set<uint64_t> reached;       // The inputs that they replace.
+    std::vector<PartialTable> after;  // As in StepNotes.
     bool took_effect = false;
   };
+  // Each input of a compaction, with the steps that had ended inside it before.
+  using Inputs = std::map<uint64_t, uint64_t>;
   struct Found {
     absl::Status damage;  // Not OK: the file does not say what it is.
     TableMetadata meta;   // Enough to read the table.
@@ -69,8 +79,10 @@ class TableSurvey {
   };
 
   absl::Status ReadTable(uint64_t number, Found& found);
-  bool HasFreedBlobFile(const std::vector<uint64_t>& inputs,
-                        const Outputs& outputs,
+  void NotePartial(const PartialTable& table);
+  uint64_t StepsIn(uint64_t table) const;
+  absl::Status FindCompactedKeys(SavedTable& table);
+  bool HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs,
                         const std::vector<uint64_t>& blobs) const;
   void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
   void LeaveOutLinksOfTrims();
@@ -82,8 +94,9 @@ class TableSurvey {
   RepairJob& job_;
   const ManifestRemains& remains_;
   std::map<uint64_t, Found> found_;
-  std::map<std::vector<uint64_t>, Outputs> compactions_;  // By their inputs.
-  std::set<uint64_t> inputs_;                             // Of all of them.
+  std::map<Inputs, Outputs> compactions_;
+  std::set<uint64_t> inputs_;                 // Of all of them.
+  std::map<uint64_t, PartialTable> partial_;  // The latest state of each.
 };
 
 }  // namespace lissom

@@ -33,13 +33,16 @@ inline constexpr Features kTrimmedTables = 2048;
 inline constexpr Features kPackedValues = 4096;
 // Some expiry times stand for write times (util/write_times.h).
 inline constexpr Features kWriteTimes = 8192;
+// A compaction has ended a step inside a table. The feature stays, because the
+// tables that were written meanwhile name the partial ones.
+inline constexpr Features kPartialTables = Features{1} << 20;
 
 // The features that this version has. It refuses databases that use others.
 inline constexpr Features kSupportedFeatures =
     kMergeOperators | kRangeDeletes | kColumnFamilies | kExpiry |
     kIngestedTables | kBlobFiles | kIngestedExpiry | kFrames | kExpiryJumps |
     kLongKeys | kIngestedAmidWrites | kTrimmedTables | kPackedValues |
-    kWriteTimes;
+    kWriteTimes | kPartialTables;
 
 // Not a feature of the database: a write merges into a column family, and the
 // manifest does not name the family's merge operator yet. The leader names it
@@ -66,6 +69,7 @@ inline constexpr FeatureName kFeatureNames[] = {
     {kTrimmedTables, "trimmed tables"},
     {kPackedValues, "packed values"},
     {kWriteTimes, "write times"},
+    {kPartialTables, "partly compacted tables"},
 };
 
 }  // namespace lissom

@@ -25,6 +25,8 @@ void AddToSummary(const std::shared_ptr<const TableFile>& table,
     level.prefix =
         level.prefix.substr(0, SharedPrefix(level.prefix, end->user_key));
   }
+  if (meta.is_partial()) level.partial.push_back(table);
+  level.compacted_bytes += meta.compacted_bytes;
   level.weight += meta.weight();
   level.blob_bytes += meta.blob_bytes;
   level.raw_bytes += meta.raw_key_bytes + meta.raw_value_bytes;

@@ -27,6 +27,7 @@ struct LevelSummary {
   // All lists are in the order of the level.
   Tables tables;
   Tables with_range_deletes;
+  Tables partial;  // See TableMetadata::is_partial.
   // Those with anything that a compaction may remove: tombstones, range
   // deletes, values with expiry, or what snapshots have kept.
   Tables with_removable;
@@ -36,6 +37,7 @@ struct LevelSummary {
 
   // Sums of the fields of TableMetadata.
   uint64_t bytes = 0;
+  uint64_t compacted_bytes = 0;
   uint64_t weight = 0;
   uint64_t blob_bytes = 0;
   uint64_t raw_bytes = 0;

@@ -31,7 +31,8 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
         const uint64_t shared =
             rest != nullptr && rest->id == meta.id ? rest->size : 0;
         files.push_back(
-            {meta.number, meta.size - shared, false, table, source, n});
+            {meta.number, meta.size + meta.compacted_bytes - shared, false,
+             table->origin() != nullptr ? table->origin() : table, source, n});
       }
     }
     for (const BlobSet::Entry& blob : tree->blobs().files()) {

@@ -225,7 +225,8 @@ size_t Version::TableCount() const {
 
 uint64_t Version::TableBytes() const {
   uint64_t bytes = 0;
-  for (const auto& level : levels_) bytes += level->bytes;
+  for (const auto& level : levels_)
+    bytes += level->bytes + level->compacted_bytes;
   return bytes;
 }
 

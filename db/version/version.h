@@ -67,7 +67,7 @@ class Version {
   uint64_t BottommostBytes() const;
   const BlobSet& blobs() const { return blobs_; }
   size_t TableCount() const;
-  uint64_t TableBytes() const;
+  uint64_t TableBytes() const;  // On disk, so with their compacted_bytes.
   const KeyOrder& order() const { return order_; }
 
   // The tables of a level that have range deletes, in the order of the level.

@@ -118,6 +118,10 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
       MutableLevel(n).push_back(std::make_shared<TableFile>(source_, table));
     } else if (moved->second->meta() == table) {
       MutableLevel(n).push_back(moved->second);
+    } else if (moved->second->meta().id == table.id &&
+               moved->second->meta().steps < table.steps) {
+      MutableLevel(n).push_back(
+          std::make_shared<TableFile>(source_, table, moved->second));
     } else {
       return absl::InternalError(absl::StrCat(
           "table ", table.number, " was moved, but its metadata has changed"));

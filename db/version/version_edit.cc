@@ -79,6 +79,8 @@ constexpr uint8_t kTableOlderSnapshots = May(30);
 constexpr uint8_t kTableHasLongKeys = May(31);
 constexpr uint8_t kTableTrimmedBytes = Must(32);
 constexpr uint8_t kTableHasValueDictionaries = May(33);
+constexpr uint8_t kTableCompactedBytes = Must(34);
+constexpr uint8_t kTableSteps = May(35);
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -174,6 +176,8 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableTrimmedBytes, table.trimmed_bytes);
   AppendNumberUnlessZero(to, kTableHasValueDictionaries,
                          table.has_value_dictionaries ? 1 : 0);
+  AppendNumberUnlessZero(to, kTableCompactedBytes, table.compacted_bytes);
+  AppendNumberUnlessZero(to, kTableSteps, table.steps);
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -397,6 +401,10 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->trimmed_bytes);
     case kTableHasValueDictionaries:
       return ReadNumber(value, &to->has_value_dictionaries);
+    case kTableCompactedBytes:
+      return ReadNumber(value, &to->compacted_bytes);
+    case kTableSteps:
+      return ReadNumber(value, &to->steps);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:
@@ -411,6 +419,7 @@ absl::Status CheckTable(const TableMetadata& table, uint64_t seen) {
     return absl::DataLossError("malformed version edit: a table lacks a field");
   }
   if (table.tail_size > table.size || table.file_size() < table.size ||
+      table.file_size() - table.size < table.compacted_bytes ||
       table.smallest_sequence > table.largest_sequence ||
       table.tombstones > table.entries) {
     return absl::DataLossError(absl::StrCat(
@@ -558,6 +567,7 @@ Features VersionEdit::FeaturesOfFields() const {
     if (!table.table.blob_files.empty()) features |= kBlobFiles;
     if (table.table.has_long_keys) features |= kLongKeys;
     if (table.table.trimmed_bytes != 0) features |= kTrimmedTables;
+    if (table.table.is_partial()) features |= kPartialTables;
     if (static_cast<Codec>(table.table.codec) == Codec::kFrames) {
       features |= kFrames;
     } else if (static_cast<Codec>(table.table.codec) == Codec::kPacked) {

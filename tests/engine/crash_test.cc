@@ -31,6 +31,7 @@
 #include "tests/engine/option_sets.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/interrupted_compactions.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/feed_read.h"
 #include "tests/support/operations/junk_filter.h"
@@ -548,6 +549,7 @@ class CrashTest : public testing::Test {
                         .most_unlogged = script_->MostUnlogged(at)};
     // Until the creation was durable there may be no database at all.
     const std::shared_ptr<MemoryFileSystem> image = replayer.Image(policy);
+    if (HasPartialTables(*image, "/db")) ++partial_images_;
     const std::optional<Found> found = Recover(image, seed, bounds);
     CheckCopy(image, at, seed);
     ++images_;
@@ -630,10 +632,11 @@ class CrashTest : public testing::Test {
     RecordProperty("images", static_cast<int>(images_));
     std::printf(
         "%zu operations, %zu images, %zu of them in recoveries, %zu with a "
-        "whole copy\n%s",
+        "whole copy, %zu with partial tables\n%s",
         script_->files().operation_count(), images_ + nested_images_,
-        nested_images_, copies_, counts.ToString().c_str());
+        nested_images_, copies_, partial_images_, counts.ToString().c_str());
     EXPECT_GT(copies_, 0u);
+    EXPECT_TRUE(partial_images_ > 0 || !InterruptedCompactions::kHasEffect);
     EXPECT_GT(nested_images_, 0u);
   }
 
@@ -642,11 +645,13 @@ class CrashTest : public testing::Test {
   size_t images_ = 0;
   size_t nested_images_ = 0;
   size_t copies_ = 0;
+  size_t partial_images_ = 0;
   size_t nested_every_ = 201;  // Odd, so that the policies take turns.
 };
 
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   const RaisingSmallJobs raising;
+  const InterruptedCompactions interrupted;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
   const uint64_t writes = Scaled(600, 200);

@@ -40,6 +40,7 @@
 #include "tests/engine/modelled_db.h"
 #include "tests/engine/option_sets.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/interrupted_compactions.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/new_options.h"
 #include "tests/support/operations/operation_counts.h"
@@ -73,6 +74,25 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     EXPECT_EQ(counts_.Missing(), "");
     EXPECT_THAT(met_.Missing(), testing::IsEmpty())
         << "no answer of these kinds was compared";
+    for (const char* reader : {"reads", "power losses", "followers",
+                               "checkpoints", "backups", "repairs"}) {
+      std::printf("%d %s of trees with partial tables\n", partial_[reader],
+                  reader);
+      EXPECT_TRUE(partial_[reader] > 0 || !InterruptedCompactions::kHasEffect)
+          << reader;
+    }
+  }
+
+  void CountPartialTables(const char* reader, const char* path = "/db") {
+    if (HasPartialTables(*db_.target().options.file_system, path))
+      ++partial_[reader];
+  }
+  // Runs background work until a compaction has stopped halfway, if one does.
+  void AwaitPartialTables() {
+    for (int i = 0;
+         i < 8 && !HasPartialTables(*db_.target().options.file_system, "/db");
+         ++i)
+      db_.RunTask();
   }
 
   // The same in all runs, so that their histories are the same.
@@ -149,6 +169,9 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     } else {
       ASSERT_EQ(CopyBy(kWay, db_.target(), "/copy"), absl::OkStatus());
     }
+    constexpr const char* kReaders[] = {"checkpoints", "backups", "repairs",
+                                        "repairs"};
+    CountPartialTables(kReaders[static_cast<size_t>(kWay)], "/copy");
     db_.NoteFlushed();
     const uint64_t sequence = model().now();
     draws_.Write();
@@ -170,6 +193,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   void Follow() {
     vanishing_.Expire();
     readers_.Follow();
+    CountPartialTables("followers");
   }
   void ReadFeed() { readers_.ReadFeed(); }
 
@@ -281,6 +305,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       facts |= kKept;
     }
     bool has_all = false;
+    CountPartialTables("power losses");
     db_.CutPower(policy, &has_all);
     if (!has_all) facts |= kUndone;
     met_.Note(facts);
@@ -341,6 +366,8 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
     std::swap(upkeep_[random_.Uniform(upkeep_.size())], upkeep_.back());
     const Upkeep next = kAll[upkeep_.back()];
     upkeep_.pop_back();
+    CountPartialTables("reads");
+    AwaitPartialTables();
     (this->*next)();
   }
 
@@ -406,6 +433,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
   // Of all runs.
   static inline CrossingCounts met_;
   static inline OperationCounts counts_;
+  static inline std::map<std::string, int> partial_;
   static inline std::map<std::tuple<int, OptionSet>, uint64_t> answers_;
 
   const KeyShape shape_ = static_cast<KeyShape>(std::get<0>(GetParam()));
@@ -428,6 +456,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 
 TEST_P(ModelTest, AnswersLikeTheModel) {
   const RaisingSmallJobs raising;
+  const InterruptedCompactions interrupted;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
   Run(Steps());
   if (!HasFailure()) CompareWithOtherRuns();

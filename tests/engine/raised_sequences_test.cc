@@ -112,7 +112,7 @@ TEST(CommonSequence, StaysBelowAllThatIsAboveThePlan) {
     plan.output_level = 6;
     plan.inputs = plan.version->level(5);
     plan.overlapping = plan.version->level(6);
-    return CommonSequenceOf(plan, {}, *plan.version, flushed);
+    return CommonSequenceOf(plan, *plan.version, flushed);
   };
   EXPECT_EQ(common("", 90'000), 50'000u);
   EXPECT_EQ(common("", 700), 700u)

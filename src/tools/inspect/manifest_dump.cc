@@ -330,6 +330,7 @@ class ManifestDump {
     line.Add("creation_time", t.creation_time);
     if (t.global_sequence != 0) line.Add("global_sequence", t.global_sequence);
     if (t.trimmed_bytes != 0) line.Add("trimmed_bytes", t.trimmed_bytes);
+    if (t.is_partial()) line.Add("compacted_bytes", t.compacted_bytes);
     if (t.first_expiry != 0) {
       line.Add("first_expiry", ShownTime(t.first_expiry));
       line.Add("last_expiry", ShownTime(t.last_expiry));

@@ -21,4 +21,5 @@ lissom_test(retry_for_space_test DEPS lissom::compaction lissom::test_support CO
 lissom_test(shortcuts_random_test DEPS lissom::db)
 lissom_test(shortcuts_test DEPS lissom::db lissom::compaction lissom::test_support)
 lissom_test(space_rules_test DEPS lissom::compaction lissom::test_support)
+lissom_test(steps_test DEPS lissom::db THREADS_IN CloseKeeps)
 lissom_test(table_trim_test DEPS lissom::db)

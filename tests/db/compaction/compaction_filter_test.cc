@@ -127,7 +127,7 @@ TEST_F(FilteredDb, ASnapshotBetweenTwoStepsKeepsItsState) {
   Compact();
   Put(Key(0), "junk");
   Put(Key(1), "small");
-  Put(Key(799), "new");
+  Put(Key(799), "small");
   Flush();
   Ok(db_->SetOptions({{"max_space_bytes", "1700000"}}));  // Steps are small.
   std::unique_ptr<const Snapshot> snapshot;
@@ -135,15 +135,16 @@ TEST_F(FilteredDb, ASnapshotBetweenTwoStepsKeepsItsState) {
   SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
     if (++steps != 2) return;
     snapshot = db_->GetSnapshot();
-    EXPECT_EQ(Get(Key(0), snapshot.get()), "junk");
+    EXPECT_EQ(Get(Key(0), snapshot.get()), "-");
   });
   Compact();
   SyncPoints::ClearAll();
-  EXPECT_EQ(Get(Key(0), snapshot.get()), "junk");
-  EXPECT_EQ(Get(Key(1), snapshot.get()), "small");
+  EXPECT_EQ(Get(Key(0), snapshot.get()), "-");
+  EXPECT_EQ(Get(Key(1), snapshot.get()), "LARGE");
+  EXPECT_EQ(Get(Key(799), snapshot.get()), "small");
   snapshot.reset();
   Compact();
-  EXPECT_EQ(Get(Key(0)) + Get(Key(1)), "-LARGE");
+  EXPECT_EQ(Get(Key(0)) + Get(Key(799)), "-LARGE");
 }
 
 // Otherwise the tables of that plan would count as filtered by the request.
@@ -163,26 +164,6 @@ TEST(FilteredRange, WaitsForThePlansThatBeganBeforeIt) {
   scheduler.Finished(*running, absl::OkStatus(), after, conditions);
   EXPECT_EQ(DebugString(scheduler.Next(after, conditions).value()),
             "rewrite 3 2 L6");
-}
-
-TEST(FilteredRange, OnlyThePlanThatASnapshotHasEndedSkipsTheFilter) {
-  const ColumnFamilyOptions options;
-  CompactionScheduler scheduler(options);
-  const auto tree = testing::ParseShape("L6: 1[a-c] 2[d-f]");
-  const CompactionScheduler::Conditions conditions = {.now =
-                                                          absl::ZeroDuration()};
-  const auto skips = [&](const char* key, const absl::Status& end) {
-    const auto request = scheduler.AddManual(
-        {.begin = key, .end = key, .rewrite_last_level = true}, tree);
-    const CompactionPlan plan = scheduler.Next(tree, conditions).value();
-    scheduler.Cancel(*request);
-    scheduler.Finished(plan, end, tree, conditions);
-    return plan.skips_filter;
-  };
-  EXPECT_FALSE(skips("a", Deferred(Deferral::kNewSnapshot, "")));
-  EXPECT_FALSE(skips("d", absl::OkStatus()));
-  EXPECT_TRUE(skips("a", absl::OkStatus()));
-  EXPECT_FALSE(skips("a", absl::OkStatus()));
 }
 
 // Returns a tree with two tables, the first one in level 5. The tables with the

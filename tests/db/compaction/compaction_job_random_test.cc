@@ -125,18 +125,19 @@ class RandomTree : public CompactionJob {
     return reads;
   }
 
-  // Carries the plan out, perhaps in steps.
+  // Carries the plan out, perhaps in steps, and perhaps only some of them.
   void Carry(const CompactionPlan& plan,
              const std::vector<SequenceNumber>& snapshots) {
     CompactionPlan rest = plan;
     rest.budget = random_.OneIn(3) ? 1 : UINT64_MAX;
-    while (true) {
+    step_bytes_ = random_.Uniform(2) * (1 + random_.Uniform(5000));
+    while (!rest.inputs.empty()) {
       const CompactionPlan step = FirstStep(rest);
       const auto result = Run(step, snapshots);
       ASSERT_OK(result);
       Apply(result->edit);
-      if (!step.end.has_value()) return;
-      rest = AfterStep(rest, step, Shape(), result->merged_entries);
+      if (!result->end.has_value() || random_.OneIn(4)) return;
+      DropStep(rest, *result->end, Shape());
     }
   }
 

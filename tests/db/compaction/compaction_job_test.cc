@@ -46,7 +46,8 @@ TEST_F(CompactionJob, MergesTheVersionsOfAKey) {
               ElementsAre(Put("a", 9, "new"), Put("c", 4, "C")));
 }
 
-// The inputs stay until the last step, and every entry is counted once.
+// An input begins where the last step has ended, and every entry is counted
+// once.
 TEST_F(CompactionJob, GoesInSteps) {
   level(0) = {world_.Make(
       {Put("a", 9, "new"), Tombstone("m", 8), Put("z", 7, "new")}, options_)};
@@ -57,15 +58,18 @@ TEST_F(CompactionJob, GoesInSteps) {
   const CompactionPlan first = FirstStep(plan);
   auto result = Run(first, {10});
   ASSERT_OK(result);
-  EXPECT_EQ(result->merged_entries, 1u);
-  EXPECT_EQ(result->edit.removed.size(), 1u);
+  EXPECT_EQ(result->edit.removed.size(), 2u);
   Apply(result->edit);
-  EXPECT_EQ(level(0).size(), 1u);
-  const CompactionPlan last =
-      FirstStep(AfterStep(plan, first, Shape(), result->merged_entries));
-  CompactionPlan wrong = last;
-  ++wrong.merged_entries;
-  EXPECT_EQ(Run(wrong, {10}).status().code(), absl::StatusCode::kInternal);
+  EXPECT_THAT(world_.Read(level(0)),
+              ElementsAre(Tombstone("m", 8), Put("z", 7, "new")));
+  TableMetadata rest = level(0)[0]->meta();
+  EXPECT_EQ(rest.entries, 2u);
+  DropStep(plan, *result->end, Shape());
+  const CompactionPlan last = FirstStep(plan);
+  ++rest.entries;
+  level(0) = {world_.Open(rest)};
+  EXPECT_EQ(Run(PlanOf(0, 6, level(0)), {10}).status().code(),
+            absl::StatusCode::kInternal);
   result = Run(last, {10});
   ASSERT_OK(result);
   Apply(result->edit);
@@ -90,7 +94,7 @@ TEST_F(CompactionJob, AStepCountsNoOperandTwice) {
   plan.budget = 1;
   const auto result = Run(FirstStep(plan), {10});
   ASSERT_OK(result);
-  EXPECT_EQ(result->merged_entries, 1u);
+  EXPECT_EQ(result->edit.added.back().table.entries, 1u);
   const std::vector<TestEntry> expected = {
       Put("a", 9, "A"), Put("b", 6, old[2].value), Put("c", 1, "C")};
   EXPECT_TRUE(SortedOutput(*result) == expected);
@@ -105,12 +109,12 @@ TEST_F(CompactionJob, AStepKeepsLargeValues) {
   CompactionPlan plan = PlanOf(0, 6, level(0));
   plan.budget = 1;
   const CompactionPlan first = FirstStep(plan);
-  ASSERT_TRUE(first.is_step());
+  ASSERT_TRUE(first.end.has_value());
   auto result = Run(first, {10});
   ASSERT_OK(result);
   Apply(result->edit);
-  result = Run(
-      FirstStep(AfterStep(plan, first, Shape(), result->merged_entries)), {10});
+  DropStep(plan, *result->end, Shape());
+  result = Run(FirstStep(plan), {10});
   ASSERT_OK(result);
   Apply(result->edit);
   EXPECT_EQ(world_.Read(level(6)),
@@ -148,34 +152,6 @@ struct RemovesAll final : CompactionFilter, CompactionFilterFactory {
     return std::make_unique<RemovesAll>();
   }
 };
-
-TEST_F(CompactionJob, FiltersNoEntryOfWhichAStepMayHaveLeftACopy) {
-  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
-  level(6) = {world_.Make({Put("a", 8, "v"), Put("c", 2, "v")}, options_)};
-  for (const int start : {0, 4}) {
-    level(start) = {
-        world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
-    const auto result = Run(PlanOf(start, 5, level(start)), {10});
-    ASSERT_OK(result);
-    EXPECT_THAT(SortedOutput(*result),
-                ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
-    level(start).clear();
-  }
-}
-
-TEST_F(CompactionJob, FiltersNoCopyWhoseSequenceAStepHasRaised) {
-  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
-  level(5) = {world_.Make(
-      {Put("a", 8, "v"), Put("b", 8, "v"), Put("c", 8, "v")}, options_)};
-  for (const int above : {0, 4}) {
-    level(above) = {
-        world_.Make({Put("a", 3, "v"), Put("c", 9, "new")}, options_)};
-    const auto result = Run(PlanOf(5, 6, level(5)), {10});
-    ASSERT_OK(result);
-    EXPECT_THAT(SortedOutput(*result), ElementsAre(Put("a", 8, "v")));
-    level(above).clear();
-  }
-}
 
 // For a CompactRange of "a" or "z" this would be the last compaction.
 TEST_F(CompactionJob, FiltersOldEntriesBesideANewerTableBelow) {

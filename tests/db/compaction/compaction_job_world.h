@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "db/compaction/compaction_job.h"
+#include "db/compaction/steps.h"
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
 #include "tests/support/expect_ok.h"
@@ -61,7 +62,8 @@ class CompactionJob : public ::testing::Test {
                                          .snapshots = std::move(snapshots),
                                          .cancelled = cancelled_,
                                          .max_parts = max_parts_,
-                                         .executor = executor_});
+                                         .executor = executor_,
+                                         .step_bytes = step_bytes_});
   }
 
   // Carries the edit out.
@@ -78,6 +80,9 @@ class CompactionJob : public ::testing::Test {
     for (const VersionEdit::NewTable& added : edit.added) {
       level(added.level).push_back(world_.Open(added.table));
     }
+    std::ranges::stable_sort(level(0), std::greater(), [](const auto& table) {
+      return table->meta().largest_sequence;
+    });
     for (int n = 1; n < Version::kLevels; ++n) {
       std::sort(
           level(n).begin(), level(n).end(), [](const auto& a, const auto& b) {
@@ -89,8 +94,8 @@ class CompactionJob : public ::testing::Test {
   // What a compaction wrote.
   std::vector<TestEntry> SortedOutput(const CompactionResult& result) const {
     Version::Level tables;
-    for (const auto& added : result.edit.added) {
-      tables.push_back(world_.Open(added.table));
+    for (size_t i = 0; i < result.outputs; ++i) {
+      tables.push_back(world_.Open(result.edit.added[i].table));
     }
     return world_.Read(tables);
   }
@@ -100,6 +105,7 @@ class CompactionJob : public ::testing::Test {
   std::array<Version::Level, Version::kLevels> levels_;
   std::function<bool()> cancelled_;
   int max_parts_ = 1;
+  uint64_t step_bytes_ = 0;
   Executor* executor_ = nullptr;
 };
 

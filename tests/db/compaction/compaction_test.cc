@@ -131,7 +131,7 @@ TEST(CheckPlan, TakesStepsBetweenTables) {
   step.end = "q";
   ExpectBroken(step, "output level");
   step.end = "p";
-  step.begin = "f";
+  step.begin = "d";
   ExpectBroken(step, "output level");
   step.begin = "e";
   step.kind = CompactionPlan::Kind::kMove;

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/steps.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
 #include "tests/db/compaction/rule_world.h"
@@ -132,28 +133,23 @@ TEST(FitPlan, StepsMergeTheOverlappedTablesInTurn) {
   EXPECT_EQ(first.begin, std::nullopt);
   EXPECT_EQ(first.end, "i");
   EXPECT_OK(CheckPlan(first));
-  const CompactionPlan rest =
-      AfterStep(*plan, first,
-                ParseShape("L0: 9[a-z]:2M 8[a-z]:2M 7[a-z]:3M\n"
-                           "L5: 10[a-h]:5M 3[i-l]:4M 4[m-z]:5M"),
-                12);
-  EXPECT_EQ(rest.merged_entries, 12u);
+  CompactionPlan rest = *plan;
+  DropStep(rest, *first.end,
+           ParseShape("L0: 9[i-z]:1M 8[i-z]:1M 7[i-z]:2M\n"
+                      "L5: 10[a-h]:5M 3[i-l]:4M 4[m-z]:5M"));
   const CompactionPlan last = FirstStep(rest);
   EXPECT_EQ(DebugString(last), "compact 9 8 7 L0 + 3 4 L5 -> L5");
   EXPECT_EQ(last.begin, "i");
   EXPECT_EQ(last.end, std::nullopt);
 }
 
-// Between two steps a merge operand would be in both levels, and count twice.
-TEST(FitPlan, MergeOperandsGoInOneStep) {
+TEST(FitPlan, MergeOperandsGoInStepsToo) {
   CompactionPlan plan = AllOf(
       "L0: 9[a-z]:2M 8[a-z]:2M+1 7[a-z]:3M\nL5: 1[a-d]:5M 2[e-z]:5M", 0, 5);
   EXPECT_EQ(Fitted(plan, 17), "compact 9 8 7 L0 + 1 2 L5 -> L5 in 17M");
-  EXPECT_EQ(Fitted(plan, 16), "compact 8 7 L0 + 1 2 L5 -> L5 in 15M");
-  EXPECT_EQ(Fitted(plan, 14), "compact 7 L0 + 1 2 L5 -> L5 in 13M");
-  EXPECT_EQ(Fitted(plan, 8), "compact 7 L0 + 1 2 L5 -> L5 in 8M");
-  plan.budget = 12 * kMiB;  // As TryPlan may do.
-  EXPECT_EQ(FirstStep(plan).end, std::nullopt);
+  EXPECT_EQ(Fitted(plan, 12), "compact 9 8 7 L0 + 1 2 L5 -> L5 in 12M");
+  plan.budget = 12 * kMiB;
+  EXPECT_EQ(FirstStep(plan).end, "e");
 }
 
 // Whatever the space, after each step readers find what they must, and level 0
@@ -185,13 +181,13 @@ TEST(FitPlan, EveryStepLeavesATreeThatReadsRight) {
       const CompactionPlan step = FirstStep(*plan);
       ASSERT_OK(CheckPlan(step));
       done = !step.end.has_value();
-      const uint64_t read = tree.Install(step);
+      tree.Install(step);
       ASSERT_NO_FATAL_FAILURE(tree.Check()) << DebugString(step);
       if (random.OneIn(3)) tree.Flush(1 + random.Uniform(10));
       if (done) break;
       ++steps;
       if (random.OneIn(10)) break;  // It failed, and all stays as it is.
-      plan = AfterStep(*std::move(plan), step, tree.version(), read);
+      DropStep(*plan, *step.end, tree.version());
     }
   }
   EXPECT_GT(steps, 0u);

@@ -67,16 +67,14 @@ class PretendTree {
     version_ = Built(edit);
   }
 
-  // Carries the plan, or one step of it, out. Returns how many entries of its
-  // inputs it has read.
-  uint64_t Install(const CompactionPlan& plan) {
+  // Carries the plan, or one step of it, out.
+  void Install(const CompactionPlan& plan) {
     VersionEdit edit;
-    uint64_t read = 0;
     for (const auto& table : plan.inputs) {
-      for (const auto& [key, entry] : contents_.at(table->meta().number)) {
-        read += IsInStep(plan, key) ? 1 : 0;
-      }
-      if (plan.end.has_value()) continue;
+      if (!IsInStep(plan, table->meta().smallest.user_key)) continue;
+      if (!IsInStep(plan, table->meta().largest.user_key))
+        edit.added.push_back(
+            {plan.start_level, RestOf(table->meta(), *plan.end)});
       edit.removed.push_back(
           {.level = plan.start_level, .number = table->meta().number});
       if (!plan.moves()) continue;
@@ -93,8 +91,12 @@ class PretendTree {
             {.level = plan.output_level, .table = std::move(table)});
       }
     }
+    for (const VersionEdit::NewTable& added : edit.added) {
+      Contents& contents = contents_.at(added.table.number);
+      contents.erase(contents.begin(),
+                     contents.lower_bound(added.table.smallest.user_key));
+    }
     version_ = Built(edit);
-    return read;
   }
 
   // Reads find what they must.
@@ -148,8 +150,21 @@ class PretendTree {
 
   static std::string Key(uint64_t k) { return absl::StrFormat("%05d", k); }
   static bool IsInStep(const CompactionPlan& plan, const std::string& key) {
-    return (!plan.begin.has_value() || key >= *plan.begin) &&
-           (!plan.end.has_value() || key < *plan.end);
+    return !plan.end.has_value() || key < *plan.end;
+  }
+
+  TableMetadata RestOf(TableMetadata table, const std::string& end) const {
+    const Contents& contents = contents_.at(table.number);
+    const auto taken = static_cast<uint64_t>(
+        std::distance(contents.begin(), contents.lower_bound(end)));
+    table.smallest = {end,
+                      PackTrailer(table.largest_sequence, EntryKind::kPut)};
+    table.entries -= taken;
+    table.tombstones = std::min(table.tombstones, table.entries);
+    table.size -= taken * kEntryBytes;
+    table.compacted_bytes += taken * kEntryBytes;
+    ++table.steps;
+    return table;
   }
 
   TableMetadata Table(const Contents& contents, uint64_t creation_time) {

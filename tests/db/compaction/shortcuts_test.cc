@@ -2,6 +2,8 @@
 // reads and writes with them.
 #include "db/compaction/shortcuts.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -14,6 +16,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "db/compaction/compaction_scheduler.h"
+#include "db/compaction/steps.h"
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
 #include "lissom/event_listener.h"
@@ -66,12 +69,22 @@ std::string Steps(CompactionPlan plan) {
     absl::StrAppend(&out, all.substr(from));
     if (!step.end.has_value()) return out;
     absl::StrAppend(&out, "; ", *step.end, ": ");
-    plan = AfterStep(std::move(plan), step, step.version, 0);
+    std::array<Version::Level, Version::kLevels> levels;
+    for (int n = 0; n < Version::kLevels; ++n) {
+      for (const TablePtr& table : plan.version->level(n)) {
+        if (std::ranges::count(step.overlapping, table) == 0)
+          levels[static_cast<size_t>(n)].push_back(table);
+      }
+    }
+    DropStep(plan, *step.end,
+             std::make_shared<Version>(plan.version->order(), levels));
   }
 }
 
 TEST(Shortcuts, AreForTheRangesThatWouldBeCompactedNext) {
   constexpr char kNone[] = "11 12 13 L5 -> L5";
+  constexpr char kDensest[] =
+      "11 L5 -> L5; g: 12 L5 + 2 L6 -> L6; n: 13 L5 -> L5";
   const struct {
     const char* what;
     const char* level0;
@@ -79,8 +92,7 @@ TEST(Shortcuts, AreForTheRangesThatWouldBeCompactedNext) {
     const char* below;
     const char* steps;
   } cases[] = {
-      {"the densest range", kNew, kBase, kLast,
-       "11 L5 -> L5; g: 12 L5 + 2 L6 -> L6; n: 13 L5 -> L5"},
+      {"the densest range", kNew, kBase, kLast, kDensest},
       {"no more than the level has too much", kNew,
        "L5: 11[a-f]:3M 12[g-m]:2M 13[n-z]:1M", kLast,
        "11 L5 + 1 L6 -> L6; g: 12 13 L5 -> L5"},
@@ -105,11 +117,11 @@ TEST(Shortcuts, AreForTheRangesThatWouldBeCompactedNext) {
        "L5: 12[g-m]:2M", kLast, "12 L5 -> L5"},
       {"no range is dense", kNew,
        "L5: 11[a-f]:1900K 12[g-m]:1900K 13[n-z]:1900K", kLast, kNone},
-      {"operands in level 0", "L0: 22[a-z]+1 21[a-z]", kBase, kLast, kNone},
+      {"operands in level 0", "L0: 22[a-z]+1 21[a-z]", kBase, kLast, kDensest},
       {"range deletes in level 0", "L0: 22[a-z]*1 21[a-z]", kBase, kLast,
-       kNone},
+       kDensest},
       {"range deletes in the range", kNew, kBase,
-       "L6: 1[a-f]:20M 2[g-m]:20M*1 3[n-z]:20M", kNone},
+       "L6: 1[a-f]:20M 2[g-m]:20M*1 3[n-z]:20M", kDensest},
   };
   for (const auto& c : cases) {
     EXPECT_EQ(Steps(Planner().Next(c.level0, c.base, c.below)), c.steps)
@@ -117,21 +129,11 @@ TEST(Shortcuts, AreForTheRangesThatWouldBeCompactedNext) {
   }
 }
 
-struct NoFilter final : CompactionFilterFactory {
-  std::unique_ptr<CompactionFilter> Create(
-      const CompactionFilter::Context&) override {
-    return nullptr;
-  }
-};
-
-TEST(Shortcuts, YieldToSpaceStallsFiltersAndOtherPlans) {
+TEST(Shortcuts, YieldToSpaceStallsAndOtherPlans) {
   void (*const reasons[])(Planner&) = {
       [](Planner& p) { p.conditions.allows_shortcuts = false; },
       [](Planner& p) { p.conditions.space.target_budget = 28 * kMiB - 1; },
       [](Planner& p) { p.options.level0_slowdown_writes_trigger = 3; },
-      [](Planner& p) {
-        p.options.compaction_filter_factory = std::make_shared<NoFilter>();
-      },
       [](Planner& p) {
         Claims claims;
         claims.tables.insert(2);

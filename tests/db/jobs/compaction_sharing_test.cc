@@ -280,7 +280,7 @@ class LongCompactionTest : public DbCompactionsTest {
     };
     std::unique_ptr<CompactionFilter> Create(
         const CompactionFilter::Context& context) override {
-      if (!context.manual || values > 0) return nullptr;
+      if (!context.manual || values >= kKeys) return nullptr;
       return std::make_unique<Counting>(*this);
     }
     std::function<void()> action;
@@ -306,7 +306,9 @@ TEST_F(LongCompactionTest, LetsLevel0OfAnotherFamilyGoFirst) {
 TEST_F(LongCompactionTest, KeepsAQuarterOfTheTime) {
   int pauses = 0;
   AtEachCompaction([&] {
-    if (filters_->values == kKeys) return;
+    if (db_->GetMetrics(other_)->running_compactions == 0 ||
+        filters_->values == kKeys)
+      return;
     ++pauses;
     clock_->Advance(absl::Seconds(45));
   });

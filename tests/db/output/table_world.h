@@ -139,9 +139,12 @@ class TableWorld {
     const auto all = stored.FetchAll({});
     ASSERT_OK(all);
     (*all)->set.AppendTo(&ranges);
-    EXPECT_EQ(
-        stored.is_divided() ? (*all)->set.undivided_count() : ranges.size(),
-        table.meta().range_deletes);
+    const uint64_t count =
+        stored.is_divided() ? (*all)->set.undivided_count() : ranges.size();
+    // A partial table still counts those before its first key.
+    EXPECT_TRUE(table.meta().is_partial()
+                    ? count <= table.meta().range_deletes
+                    : count == table.meta().range_deletes);
     for (const RangeDelete& range : ranges) {
       changes->push_back(RangeDeletion(std::string(range.keys.begin),
                                        std::string(range.keys.end),

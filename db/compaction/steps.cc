@@ -1,0 +1,94 @@
+#include "db/compaction/steps.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "db/compaction/rules.h"
+#include "db/compaction/shortcuts.h"
+#include "util/excess.h"
+
+namespace lissom {
+namespace {
+
+uint64_t CompactedBytes(const CompactionPlan& plan) {
+  uint64_t bytes = 0;
+  for (const auto& table : plan.tables())
+    bytes += table->meta().compacted_bytes;
+  return bytes;
+}
+
+// Returns the tables of `level` that have the numbers of `tables`.
+Version::Level SameTablesIn(Version::Level level,
+                            const Version::Level& tables) {
+  std::set<uint64_t> numbers;
+  for (const auto& table : tables) numbers.insert(table->meta().number);
+  std::erase_if(level, [&](const auto& table) {
+    return !numbers.contains(table->meta().number);
+  });
+  return level;
+}
+
+}  // namespace
+
+CompactionPlan FirstStep(const CompactionPlan& plan) {
+  if (!plan.shortcuts.empty()) return StepWithShortcuts(plan);
+  CompactionPlan step = plan;
+  uint64_t bytes = BytesNeeded(plan);
+  while (bytes > plan.budget && step.overlapping.size() > 1) {
+    const TableMetadata& last = step.overlapping.back()->meta();
+    bytes -= last.size;
+    step.end = last.smallest.user_key;
+    step.overlapping.pop_back();
+  }
+  return step;
+}
+
+uint64_t StepBytes(const CompactionPlan& step,
+                   const ColumnFamilyOptions& options) {
+  // These plans must have a certain number of outputs.
+  if (step.output_level == 0 || step.cuts.divide() ||
+      step.reason == CompactionPlan::Reason::kSmallTables) {
+    return 0;
+  }
+  if (compactions_are_interrupted) return 1;
+  // Each step takes two more syncs, and seeks in all inputs. So if tables are
+  // small, it writes as much as four flushes do.
+  constexpr uint64_t kMaxFlushBytes = uint64_t{16} << 20;
+  const uint64_t quarter = std::max<uint64_t>(
+      options.target_file_size_base,
+      std::min<uint64_t>(options.write_buffer_size.value_or(0),
+                         kMaxFlushBytes));
+  return TotalWeight(step.tables()) / 6 > quarter ? 4 * quarter : UINT64_MAX;
+}
+
+void DropStep(CompactionPlan& plan, std::string end,
+              std::shared_ptr<const Version> version) {
+  if (!plan.shortcuts.empty() && plan.shortcuts.front().begin == plan.begin)
+    plan.shortcuts.erase(plan.shortcuts.begin());
+  const uint64_t dead_before = CompactedBytes(plan);
+  plan.inputs = SameTablesIn(version->level(plan.start_level), plan.inputs);
+  plan.overlapping =
+      SameTablesIn(version->level(plan.output_level), plan.overlapping);
+  // What the step has written in place of these bytes has used up the budget.
+  const uint64_t dead = CompactedBytes(plan);
+  if (plan.budget != UINT64_MAX)
+    plan.budget = Excess(plan.budget + dead_before, dead);
+  plan.begin = std::move(end);
+  plan.version = std::move(version);
+}
+
+// The upper tables come first, because their plan includes the lower ones.
+MaybePlan FinishPartialTables(const PlanSearch& search) {
+  for (int n = 0; n <= kLastLevel; ++n) {
+    for (const TablePtr& table : search.version().summary(n).partial) {
+      MaybePlan plan =
+          search.ForTable(CompactionPlan::Reason::kLevelSize, n, table);
+      if (plan.has_value()) plan = FitPlan(*plan, search.space);
+      if (plan.has_value()) return plan;
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace lissom
