@@ -220,7 +220,6 @@ class Parameter:
                 "const WaitForCompactOptions&":
                     "lissom_c::NewHandle({0}).get()",
                 "ColumnFamilyHandle*": "lissom_c::In({0})",
-                "WriteBatch*": "{0}->LissomHandle()",
                 }.get(self.type, "{0}").format(self.name)
 
 

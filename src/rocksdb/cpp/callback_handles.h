@@ -104,7 +104,7 @@ inline rocksdb_mergeoperator_t* NewMergeHandle(
     const std::shared_ptr<const MergeOperator>& merger,
     const std::shared_ptr<Logger>& logger) {
   return MergeState::NewHandle(
-      {{merger->Name()}, merger, logger ? logger : std::make_shared<Logger>()},
+      {{merger->Name()}, merger, logger ? logger : SilentLogger()},
       rocksdb_mergeoperator_create, MergeState::Full, MergeState::Partial,
       nullptr);
 }

@@ -104,8 +104,10 @@ class MergeOperator {
     return true;
   }
   virtual bool AllowSingleOperand() const { return false; }
-  // It only lets RocksDB stop early, so the library does not call it.
-  virtual bool ShouldMerge(const std::vector<Slice>&) const { return false; }
+  // The library would not call it, so overriding it must not compile.
+  virtual bool ShouldMerge(const std::vector<Slice>&) const final {
+    return false;
+  }
 
   // Returns the id of an operator that the library has built in, or null.
   virtual const char* LissomId() const { return nullptr; }
@@ -167,6 +169,10 @@ class CompactionFilter {
     return changed ? Decision::kChangeValue : Decision::kKeep;
   }
   virtual bool IgnoreSnapshots() const { return true; }
+  // The library would not call it, so overriding it must not compile.
+  virtual bool FilterMergeOperand(int, const Slice&, const Slice&) const final {
+    return false;
+  }
 };
 
 // Makes a filter for each compaction. Null means that nothing is filtered.

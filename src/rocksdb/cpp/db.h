@@ -132,6 +132,12 @@ class DB {
   }
   Family* DefaultColumnFamily() const { return default_family_.get(); }
 
+  Status Write(const WriteOptions& options, WriteBatch* batch) {
+    if (batch == nullptr) return Status::InvalidArgument("the batch is null");
+    return lissom_c::Call(rocksdb_write, db_, HandleOf(options),
+                          batch->LissomHandle());
+  }
+
   // --- Reads
 
   Status Get(const ReadOptions& options, Family* family, const Slice& key,
@@ -336,12 +342,14 @@ class DB {
       values.push_back(value.c_str());
     }
     const std::lock_guard<std::mutex> lock(mutex_);
-    Status status = lissom_c::Call(
-        rocksdb_set_options_cf, db_, lissom_c::In(family),
-        static_cast<int>(names.size()), names.data(), values.data());
+    ColumnFamilyOptions changed = *OrDefault(family)->options_;
+    Status status = GetColumnFamilyOptionsFromMap(changed, changes, &changed);
     if (!status.ok()) return status;
-    ColumnFamilyOptions& its = *OrDefault(family)->options_;
-    return GetColumnFamilyOptionsFromMap(its, changes, &its);
+    status = lissom_c::Call(rocksdb_set_options_cf, db_, lissom_c::In(family),
+                            static_cast<int>(names.size()), names.data(),
+                            values.data());
+    if (status.ok()) *OrDefault(family)->options_ = changed;
+    return status;
   }
 
   rocksdb_t* LissomHandle() const { return db_; }
@@ -377,6 +385,7 @@ class DB {
     DB& db = *opened;
     db.path_ = path;
     db.options_ = options;
+    if (!options.info_log) db.options_.info_log = lissom_c::SilentLogger();
     std::vector<rocksdb_column_family_handle_t*> made(families.size());
     char* error = nullptr;
     db.db_ =

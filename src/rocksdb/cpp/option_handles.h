@@ -99,7 +99,7 @@ inline void AddFamilyTexts(const ColumnFamilyOptions& family, bool all,
 
 inline void SetObjects(const DBOptions& from, rocksdb_options_t* to) {
   if (from.env) rocksdb_options_set_env(to, from.env->LissomHandle());
-  if (from.info_log) {
+  if (from.info_log && from.info_log != SilentLogger()) {
     const auto logger = Own(
         rocksdb_logger_create_callback_logger(0, LogLine, from.info_log.get()),
         rocksdb_logger_destroy);
@@ -208,6 +208,10 @@ inline void TakeChanges(const Texts& changes, Options& options) {
     } else if (name == "prefix_extractor") {
       options.prefix_extractor.reset(value.empty() ? nullptr
                                                    : new StockPrefix(value));
+    } else if (name == "rate_limiter_bytes_per_sec") {
+      int64_t rate = 0;
+      Parse(value, rate);
+      options.rate_limiter.reset(rate ? NewGenericRateLimiter(rate) : nullptr);
     } else if (name == "compaction_filter_factory") {
       options.compaction_filter_factory.reset();
     } else if (name == "compression_per_level") {
@@ -227,7 +231,8 @@ inline Options Whole(const ColumnFamilyOptions& family) { return {{}, family}; }
 
 // Sets `result` to `base` with what `change` does to a handle of these options.
 template <typename Struct, typename Change>
-Status Changed(const Struct& base, Struct* result, Change change) {
+Status Changed(const Struct& base, Struct* result, Change change,
+               const Texts& forbidden = {}) {
   Options options = Whole(base);
   Status status;
   const OptionsHandle before = HandleOf(options, options, status);
@@ -241,7 +246,11 @@ Status Changed(const Struct& base, Struct* result, Change change) {
   if (error != nullptr) return StatusOf(error);
   const std::vector<std::string> texts = TakeTexts(listed, count);
   Texts changes;
-  for (size_t i = 0; i < count; i += 2) changes[texts[i]] = texts[i + 1];
+  for (size_t i = 0; i < count; i += 2) {
+    changes[texts[i]] = texts[i + 1];
+    if (forbidden.count(texts[i]) == 0) continue;
+    return Status::InvalidArgument("another struct has this option", texts[i]);
+  }
   TakeChanges(changes, options);
   *result = static_cast<const Struct&>(options);
   return Status::OK();

@@ -10,9 +10,14 @@ using OptionMap = std::unordered_map<std::string, std::string>;
 
 template <typename Struct>
 Status FromText(const Struct& base, const std::string& text, Struct* result) {
-  return Changed(base, result, [&](rocksdb_options_t* handle) {
+  Texts others;  // The options that `Struct` lacks.
+  if (!std::is_base_of_v<DBOptions, Struct>)
+    AddTexts<DatabaseFields>("", {}, true, others);
+  if (std::is_same_v<DBOptions, Struct>) AddFamilyTexts({}, true, others);
+  const auto parse = [&](rocksdb_options_t* handle) {
     return Call(rocksdb_get_options_from_string, handle, text.c_str(), handle);
-  });
+  };
+  return Changed(base, result, parse, others);
 }
 
 inline Status FromText(const BlockBasedTableOptions& base,

@@ -46,7 +46,7 @@ class TableFactory final {
   static const char* kBlockBasedTableName() { return "BlockBasedTable"; }
   const char* Name() const { return kBlockBasedTableName(); }
   template <typename Wanted>
-  Wanted* GetOptions() {
+  Wanted* GetOptions() const {
     return &options_;
   }
 
@@ -59,7 +59,7 @@ class TableFactory final {
   }
 
  private:
-  BlockBasedTableOptions options_;
+  mutable BlockBasedTableOptions options_;
   std::shared_ptr<Cache> default_cache_;
   std::shared_ptr<Cache> reader_cache_;
 };

@@ -113,6 +113,7 @@ class Logger {
   }
   virtual void Flush() {}
   virtual Status Close() { return Status::OK(); }
+  virtual size_t GetLogFileSize() const { return SIZE_MAX; }
   virtual InfoLogLevel GetInfoLogLevel() const { return level_; }
   virtual void SetInfoLogLevel(const InfoLogLevel level) { level_ = level; }
 
@@ -122,12 +123,19 @@ class Logger {
 
 // Formats a line as printf does. The logger may be null.
 inline void Log(InfoLogLevel level, Logger* logger, const char* format, ...) {
-  if (logger == nullptr) return;
+  if (logger == nullptr || level < logger->GetInfoLogLevel()) return;
   va_list arguments;
   va_start(arguments, format);
   logger->Logv(level, format, arguments);
   va_end(arguments);
 }
+namespace lissom_c {
+// What GetOptions returns in place of the logger that writes the file LOG.
+inline const std::shared_ptr<Logger>& SilentLogger() {
+  static const auto* const logger = new auto(std::make_shared<Logger>());
+  return *logger;
+}
+}  // namespace lissom_c
 // Shorter forms of Log, such as Warn.
 #include <rocksdb/lissom/log.inc>
 
@@ -162,11 +170,14 @@ class WriteBufferManager final {
 // Limits the rate at which flushes and compactions write.
 class RateLimiter final {
 #include <rocksdb/lissom/RateLimiter.inc>
+  enum class Mode { kReadsOnly, kWritesOnly, kAllIo };  // It is ignored.
 };
 
 inline RateLimiter* NewGenericRateLimiter(int64_t bytes_per_second,
                                           int64_t refill_micros = 100000,
-                                          int32_t fairness = 10) {
+                                          int32_t fairness = 10,
+                                          RateLimiter::Mode = {},
+                                          bool /*auto_tuned*/ = false) {
   return new RateLimiter(
       rocksdb_ratelimiter_create(bytes_per_second, refill_micros, fairness),
       {});

@@ -11,10 +11,11 @@ class Snapshot;
 
 // Slices that stand for their concatenation.
 struct SliceParts {
+  SliceParts() = default;
   SliceParts(const Slice* slices, int count)
       : parts(slices), num_parts(count) {}
-  const Slice* parts;
-  int num_parts;
+  const Slice* parts = nullptr;
+  int num_parts = 0;
 };
 
 class Slice {

@@ -85,7 +85,8 @@ class WriteBatch {
     }
   };
 
-  explicit WriteBatch(size_t reserved_bytes = 0, size_t max_bytes = 0)
+  explicit WriteBatch(size_t reserved_bytes = 0, size_t max_bytes = 0,
+                      size_t /*protection_bytes_per_key*/ = 0)
       : WriteBatch(rocksdb_writebatch_create_with_params(reserved_bytes,
                                                          max_bytes, 0, 0),
                    lissom_c::Adopt()) {}
@@ -169,6 +170,8 @@ class WriteBatch {
   mutable std::mutex data_mutex_;
   mutable std::string data_;  // Guarded by data_mutex_.
 };
+
+using WriteBatchBase = WriteBatch;
 
 struct BatchResult {
   SequenceNumber sequence = 0;  // That of the batch's first change.

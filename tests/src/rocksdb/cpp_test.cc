@@ -167,6 +167,33 @@ TEST_F(CppApi, AStringKeepsTheObjectsThatItDoesNotName) {
   EXPECT_EQ(options_.merge_operator, nullptr);
 }
 
+TEST_F(CppApi, NoOptionOfAStringIsDropped) {
+  rocksdb::DBOptions database;
+  rocksdb::ColumnFamilyOptions family;
+  EXPECT_TRUE(
+      GetDBOptionsFromString(database, "write_buffer_size=1M", &database)
+          .IsInvalidArgument());
+  EXPECT_TRUE(
+      GetColumnFamilyOptionsFromString(family, "max_open_files=5", &family)
+          .IsInvalidArgument());
+  ASSERT_THAT(GetDBOptionsFromString(database, "rate_limiter_bytes_per_sec=1M",
+                                     &database),
+              IsOk());
+  EXPECT_NE(database.rate_limiter, nullptr);
+}
+
+TEST_F(CppApi, ALoggerGetsNoLinesBelowItsLevel) {
+  struct Forwarder final : rocksdb::Logger {
+    using Logger::Logv;
+    void Logv(rocksdb::InfoLogLevel, const char*, va_list) override { ++lines; }
+    int lines = 0;
+  } logger;
+  logger.SetInfoLogLevel(rocksdb::WARN_LEVEL);
+  rocksdb::Info(&logger, "dropped");
+  rocksdb::Warn(&logger, "kept");
+  EXPECT_EQ(logger.lines, 1);
+}
+
 TEST_F(CppApi, FamiliesWithTheSameOptionsShareOneCache) {
   ASSERT_THAT(Open(), IsOk());
   rocksdb::ColumnFamilyHandle* family = nullptr;
@@ -188,6 +215,7 @@ TEST_F(CppApi, GetOptionsShowsWhatSetOptionsHasChanged) {
   EXPECT_TRUE(
       db_->SetOptions({{"write_buffer_size", "x"}}).IsInvalidArgument());
   EXPECT_EQ(db_->GetOptions().write_buffer_size, 1U << 20);
+  EXPECT_NE(db_->GetOptions().info_log, nullptr);
 }
 
 TEST_F(CppApi, PinnedSlicesOutliveTheirSources) {
@@ -240,6 +268,7 @@ TEST_F(CppApi, CompactRangeAndBatchesReturnTheirErrors) {
   rocksdb::WriteBatch::Handler handler;
   EXPECT_FALSE(garbage.Iterate(&handler).ok());
   EXPECT_FALSE(db_->Write({}, &garbage).ok());
+  EXPECT_TRUE(db_->Write({}, nullptr).IsInvalidArgument());
   ASSERT_THAT(db_->Close(), IsOk());
   EXPECT_FALSE(db_->Put({}, "a", "1").ok());
 }

@@ -100,6 +100,9 @@ class GenerateCppTest(unittest.TestCase):
             "timestamp": "auto time = ReadOptions().timestamp;",
             "kRemoveAndSkipUntil":
                 "auto skip = CompactionFilter::Decision::kRemoveAndSkipUntil;",
+            "FilterMergeOperand":
+                "struct Old : CompactionFilter { bool FilterMergeOperand("
+                "int, const Slice&, const Slice&) const; };",
             "FilterPolicy": "struct Own : FilterPolicy {};",
             "NowMicros":
                 "struct Fake : EnvWrapper { uint64_t NowMicros() override; };"}
