@@ -284,11 +284,10 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
 [[gnu::cold]] Flaw TableReaderImpl::DropPartitionsBefore(
     std::string_view first_key) {
   IndexBlockBuilder rest;
-  for (uint32_t p =
-           top_->Find({first_key, kBeforeAllVersions}, fetcher_.order());
-       p < top_->count(); ++p) {
-    rest.Add(top_->separator(p), top_->handle(p));
-  }
+  uint32_t p = top_->Find({first_key, kBeforeAllVersions}, fetcher_.order());
+  // A partial table may have only range deletes left.
+  if (compacted_bytes_ != 0) p = std::min(p, top_->count() - 1);
+  for (; p < top_->count(); ++p) rest.Add(top_->separator(p), top_->handle(p));
   if (rest.empty()) return {.what = "table trimmed beyond its last key"};
   std::string bytes;
   rest.Finish({}, &bytes);

@@ -7,6 +7,7 @@ lissom_library(compaction
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
+    copy_guard.cc
     dead_tables.cc
     fit_plan.cc
     front_deletes.cc

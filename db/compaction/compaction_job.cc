@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/copy_guard.h"
 #include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
@@ -278,6 +279,7 @@ class Merge {
         NewInputIterator(plan, copies);
     const std::unique_ptr<CompactionFilter> user_filter =
         NewUserFilter(*entries);
+    CopyGuard guard(plan, *entries, user_filter.get());
     state.read.resize(plan.runs().size());
     PartInput part = {
         .entries = *entries,
@@ -289,7 +291,9 @@ class Merge {
             },
         .rules = {.expired_by = input_.expired_by,
                   .expired_earlier = input_.expired_earlier,
-                  .filter = user_filter.get(),
+                  .filter = user_filter ? &guard : nullptr,
+                  .expiry_aware =
+                      dynamic_cast<ExpiryAwareFilter*>(user_filter.get()),
                   .newest_snapshot = NewestSnapshot()},
         .keeps_compressed = copies,
         .early_end = [&] { return EarlyEndOf(state, is_last); },
@@ -378,6 +382,9 @@ class Merge {
     }
     std::vector<VersionEdit::NewTable>& added = result.edit.added;
     for (const auto& rest : added) left_.push_back(PartialTableOf(rest.table));
+    // Older releases must reject the step even if it has cut no table.
+    if (result.end.has_value() && left_.empty())
+      left_.push_back(PartialTableOf(plan.inputs.back()->meta()));
     LISSOM_RETURN_IF_ERROR(parts_.back().FinishTables());
     for (Part& part : parts_) {
       result.counts.Add(part.result.counts);
@@ -525,6 +532,7 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
   if (plan.kind == CompactionPlan::Kind::kTrim) return RunTrim(deps, input);
   Merge merge(deps, input);
   LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
+  if (result.end.has_value()) result.edit.needs |= kPartialTables;
   merge.Release();
   return result;
 }

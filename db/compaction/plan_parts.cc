@@ -9,17 +9,12 @@
 namespace lissom {
 namespace {
 
-// The inputs of a step reach beyond it, so only its other tables count.
-Version::Level TablesToDivide(const CompactionPlan& plan) {
-  return plan.end.has_value() ? plan.overlapping : plan.tables();
-}
-
 // Returns the keys at which tables of the plan begin, ascending and without
 // repeats. The first one is left out.
 std::vector<std::string_view> PossibleCuts(const CompactionPlan& plan) {
   const KeyOrder& order = plan.version->order();
   std::vector<std::string_view> keys;
-  for (const auto& table : TablesToDivide(plan)) {
+  for (const auto& table : plan.tables()) {
     keys.push_back(table->meta().smallest.user_key);
   }
   std::sort(keys.begin(), keys.end(),
@@ -43,7 +38,7 @@ std::vector<double> BytesBetween(const CompactionPlan& plan,
         cuts.begin());
   };
   std::vector<double> bytes(cuts.size() + 1, 0);
-  for (const auto& table : TablesToDivide(plan)) {
+  for (const auto& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
     const size_t first = piece_of(meta.smallest.user_key);
     const size_t last = piece_of(meta.largest.user_key);
@@ -59,10 +54,10 @@ std::vector<double> BytesBetween(const CompactionPlan& plan,
 
 std::vector<std::string> CutPlan(const CompactionPlan& plan, size_t most_parts,
                                  uint64_t least_bytes, uint64_t most_bytes) {
-  const uint64_t total = TotalBytes(TablesToDivide(plan));
+  const uint64_t total = TotalBytes(plan.tables());
   const size_t parts = std::min<uint64_t>(
       most_parts, total / std::max<uint64_t>(least_bytes, 1));
-  if (parts < 2 || plan.output_level == 0) return {};
+  if (parts < 2 || plan.output_level == 0 || plan.end.has_value()) return {};
   const std::vector<std::string_view> cuts = PossibleCuts(plan);
   const std::vector<double> bytes = BytesBetween(plan, cuts);
   const double share =

@@ -20,6 +20,8 @@ namespace lissom {
 // more. All but the last one have about `most_bytes` or less. A part begins
 // where a table of the plan begins. So tables that overlap completely cannot be
 // divided. A merge within level 0 is never divided, because it makes one table.
+// Neither is a step with a fixed end, because a repair needs a table from its
+// last part, which might have none.
 std::vector<std::string> CutPlan(const CompactionPlan& plan, size_t most_parts,
                                  uint64_t least_bytes,
                                  uint64_t most_bytes = UINT64_MAX);

@@ -79,6 +79,26 @@ TEST_F(CompactionJob, GoesInSteps) {
                           Put("n", 4, "N"), Put("z", 7, "new")));
 }
 
+// The table was trimmed, and its range delete ends after its last entry.
+TEST_F(CompactionJob, AStepMayLeaveOnlyARangeDelete) {
+  const TablePtr whole =
+      world_.Make({Put("a", 9, "new"), RangeDeletion("b", "z", 8)}, options_);
+  level(0) = {whole};
+  level(6) = {world_.Make({Put("c", 2, "C")}, options_, 6),
+              world_.Make({Put("m", 3, "M")}, options_, 6)};
+  CompactionPlan plan = PlanOf(0, 6, level(0));
+  plan.budget = 1;
+  const auto result = Run(FirstStep(plan), {10});
+  ASSERT_OK(result);
+  EXPECT_EQ(result->edit.needs, kPartialTables);
+  TableMetadata rest = result->edit.added.back().table;
+  ASSERT_GT(rest.compacted_bytes, 1u);
+  --rest.compacted_bytes;
+  rest.trimmed_bytes = 1;
+  EXPECT_THAT(world_.Read({world_.Open(rest)}),
+              ElementsAre(RangeDeletion("m", "z", 8)));
+}
+
 // A long chain of operands is read twice. Its values are loaded late.
 TEST_F(CompactionJob, AStepCountsNoOperandTwice) {
   options_.merge_operator = MergeOperator::Max();
@@ -152,6 +172,34 @@ struct RemovesAll final : CompactionFilter, CompactionFilterFactory {
     return std::make_unique<RemovesAll>();
   }
 };
+
+TEST_F(CompactionJob, FiltersNoEntryOfWhichAStepMayHaveLeftACopy) {
+  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
+  level(6) = {world_.Make({Put("a", 8, "v"), Put("c", 2, "v")}, options_)};
+  for (const int start : {0, 4}) {
+    level(start) = {
+        world_.Make({Put("a", 8, "v"), Put("b", 9, "v")}, options_)};
+    const auto result = Run(PlanOf(start, 5, level(start)), {10});
+    ASSERT_OK(result);
+    EXPECT_THAT(SortedOutput(*result),
+                ElementsAre(Put("a", 8, "v"), Tombstone("b", 9)));
+    level(start).clear();
+  }
+}
+
+TEST_F(CompactionJob, FiltersNoCopyWhoseSequenceAStepHasRaised) {
+  options_.compaction_filter_factory = std::make_shared<RemovesAll>();
+  level(5) = {world_.Make(
+      {Put("a", 8, "v"), Put("b", 8, "v"), Put("c", 8, "v")}, options_)};
+  for (const int above : {0, 4}) {
+    level(above) = {
+        world_.Make({Put("a", 3, "v"), Put("c", 9, "new")}, options_)};
+    const auto result = Run(PlanOf(5, 6, level(5)), {10});
+    ASSERT_OK(result);
+    EXPECT_THAT(SortedOutput(*result), ElementsAre(Put("a", 8, "v")));
+    level(above).clear();
+  }
+}
 
 // For a CompactRange of "a" or "z" this would be the last compaction.
 TEST_F(CompactionJob, FiltersOldEntriesBesideANewerTableBelow) {
