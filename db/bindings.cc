@@ -171,8 +171,13 @@ bool NoteQuota(const DB& db, bool is_near) {
   const DbDeps& deps = writer->deps();
   MutexLock lock(deps.mu);
   deps.compactions.set_quota_is_near(is_near);
-  return is_near && !deps.state.closing() && deps.compactions.TryPoke() &&
-         deps.compactions.Compacting();
+  if (!is_near || deps.state.closing() || !deps.compactions.TryPoke())
+    return false;
+  const CompactionConditions conditions = deps.compactions.CurrentConditions();
+  return deps.families.AnyKeyspace([&](Keyspace& keyspace) LISSOM_DB_LOCKED {
+    return keyspace.current_options().ttl <= absl::ZeroDuration() &&
+           deps.compactions.Compacting(keyspace, conditions);
+  });
 }
 
 std::optional<uint64_t> Level0TablesOf(const DB& db,

@@ -92,6 +92,8 @@ DataBytes DataBytesOf(const DB& db);
 
 // Tells `db` whether a limit on space that the binding enforces is near. While
 // it is, no compaction is postponed. True: compactions are running or due.
+// Families with `ttl` do not count, because they postpone nothing, and their
+// compactions may never end.
 bool NoteQuota(const DB& db, bool is_near);
 
 // Returns how many tables the family has in level 0, without those that are
