@@ -29,7 +29,8 @@ std::unique_ptr<DB> Filled(benchmark::State& state) {
   Options options;
   options.create_if_missing = true;
   options.file_system = std::make_shared<MemoryFileSystem>();
-  options.level0_file_num_compaction_trigger = 100;  // Runs stay as they are.
+  options.adaptive_compaction = false;  // Runs stay as they are.
+  options.level0_file_num_compaction_trigger = 100;
   options.level0_slowdown_writes_trigger = 200;
   options.level0_stop_writes_trigger = 300;
   auto db = DB::Open(options, "/db");
