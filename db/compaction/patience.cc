@@ -86,6 +86,9 @@ LevelTargets Patience::Bounds(const Version& version,
   const double live = std::max(
       0.0, static_cast<double>(version.LevelBytes(kLastLevel)) + level0.bytes -
                level0.garbage + middle.bytes - middle.garbage);
+  const auto tables = static_cast<double>(version.level(0).size());
+  const double table_bytes =
+      table_bytes_ > 0 ? table_bytes_ : level0.bytes / std::max(tables, 1.0);
   // Level 0 saves the most for its space. Each additional table there counts
   // twice, because its compaction first copies it. With the rest, the middle
   // levels may grow as from a multiplier of 10 to one of 5. Each of these bytes
@@ -94,7 +97,7 @@ LevelTargets Patience::Bounds(const Version& version,
   const auto soft =
       static_cast<double>(options.soft_pending_compaction_bytes_limit);
   const double for_middle =
-      std::clamp(live / 4 - 2.0 * kMaxPostponed * table_bytes_, 0.0,
+      std::clamp(live / 4 - 2.0 * kMaxPostponed * table_bytes, 0.0,
                  (1.0 / 4 - 1.0 / 9) * std::min(live, soft / 2));
   const double share =
       (std::accumulate(fixed.bytes.begin(), fixed.bytes.end() - 1, 1.0) +
@@ -103,12 +106,11 @@ LevelTargets Patience::Bounds(const Version& version,
   // A base level that is much larger than what level 0 brings costs more than
   // another level does.
   const auto base = static_cast<double>(options.max_bytes_for_level_base);
-  const double base_bytes = std::clamp(40.0 * table_bytes_, base, 4 * base);
+  const double base_bytes = std::clamp(40 * table_bytes, base, 4 * base);
   LevelTargets bounds = ComputeLevelTargets(
       version, options, base_bytes,
       std::min(options.max_bytes_for_level_multiplier, 1 + 1 / share));
   const double trigger = fixed.level0_tables;
-  const auto tables = static_cast<double>(version.level(0).size());
   if (MayLevel0Wait(version.summary(0))) {
     // All tables that wait must fit, because fixed targets may just have
     // emptied level 0. When it becomes due, its bytes are pending for all
@@ -116,10 +118,9 @@ LevelTargets Patience::Bounds(const Version& version,
     const double rest =
         live / 4 - (bounds.base_level < kLastLevel ? for_middle : 0);
     const double fitting = rest / level0.garbage * std::max(tables, 1.0);
-    const double limit =
-        std::max(trigger, std::min({trigger + MaxPostponedTables(options),
-                                    1 + fitting, trigger + fitting / 2,
-                                    soft / 40 / std::max(table_bytes_, 1.0F)}));
+    const double limit = std::max(
+        trigger, std::min({trigger + MaxPostponedTables(options), 1 + fitting,
+                           trigger + fitting / 2, soft / 40 / table_bytes}));
     bounds.level0_tables =
         static_cast<int>(std::clamp<double>(level0_tables_, trigger, limit));
     // While deeper levels are due, level 0 grows, which makes its turn cheaper.
