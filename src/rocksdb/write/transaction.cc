@@ -248,7 +248,7 @@ void TransactionCommit(rocksdb_transaction_t* handle) {
   if (handle->needs_prepare) {
     Reject("Txn not prepared: with skip_prepare off, it needs a prepare first");
   }
-  CheckSpaceFor(handle->batch, *handle->database);
+  CheckSpaceFor(handle->batch, *handle->database, !options.no_slowdown);
   Check(handle->lasting_failure);
   const absl::Status status = handle->Current().CommitAndFree(options);
   if (absl::IsResourceExhausted(status) && HasFailedForGood(*handle->current)) {

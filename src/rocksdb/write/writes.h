@@ -12,8 +12,7 @@ namespace lissom::rocksdb_c {
 
 // Throws if `batch` adds data, and the tables have reached the limit of the
 // database's FileManager.
-void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle,
-                   bool may_wait = true);
+void CheckSpaceFor(const Batch& batch, const rocksdb_t& handle, bool may_wait);
 
 // Puts an entry that already has its stored form. One that stands for a
 // deletion needs no space below the limit of the database's FileManager.
