@@ -181,7 +181,6 @@ class PromiseDb final : public ComparedDb {
   }
 
   const FamilySetup& setup(size_t f) const { return setup_.families[f]; }
-  const SmallDisk& disk() const { return *disk_; }
   // The bytes of the keys and values of all changes.
   uint64_t bytes_put() const { return bytes_put_; }
   // How many occurrences of secrets the calls of CompactRange had to erase.

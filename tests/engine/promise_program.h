@@ -41,13 +41,11 @@
 
 namespace lissom::model {
 
-// What a run of a program has read and has cost. Limits on these figures belong
-// into the tests of promises_test.cc.
+// What a run of a program has read, written and erased.
 struct Outcome {
   uint64_t hash_of_answers = 0;
-  uint64_t bytes_put = 0;        // The keys and values of all changes.
-  uint64_t peak_disk_bytes = 0;  // Including the WALs and the reserve.
-  StorageCounts erasures = {};   // As in PromiseDb.
+  uint64_t bytes_put = 0;       // The keys and values of all changes.
+  StorageCounts erasures = {};  // As in PromiseDb.
 };
 
 class RandomProgram {
@@ -57,6 +55,7 @@ class RandomProgram {
     // Whether it loads enough at once for frames, packed values and
     // dictionaries. That takes most of the time.
     bool has_large_loads = false;
+    bool is_tour = false;  // It is for RunTourOfStorage.
     std::function<void(Options&)> adjust = nullptr;  // As in DbSetup.
   };
 
@@ -80,8 +79,31 @@ class RandomProgram {
     }
     return {.hash_of_answers = db_.hash_of_answers(),
             .bytes_put = db_.bytes_put(),
-            .peak_disk_bytes = db_.disk().peak(),
             .erasures = db_.erasures()};
+  }
+
+  // Puts secrets into each kind of storage, and erases them. Each family gets a
+  // table with a dictionary or a blob file, and more writes in the WAL.
+  Outcome RunTourOfStorage() {
+    constexpr size_t kBytes = 800;
+    db_.Create();
+    for (size_t f = 0; f < kFamilies.size() && !Failed(); ++f) {
+      WriteBatch deletes;
+      for (const size_t orders : {OrdersOfLargeLoad(kBytes), size_t{10}}) {
+        EXPECT_OK(db_->Flush());
+        const Customer customer =
+            draws_.AddCustomer(f, orders, kBytes, /*compresses=*/true);
+        Load(f, customer, WriteWay::kBatch);
+      }
+      for (const Customer& customer : draws_.customers(f)) {
+        const auto [begin, end] = draws_.RangeOf(f, customer);
+        db_.Add(deletes,
+                {What::kRangeDelete, static_cast<uint32_t>(f), begin, end});
+      }
+      db_.Write({}, deletes);
+      db_.CompactRange({.family = f});
+    }
+    return {.erasures = db_.erasures()};
   }
 
  private:
@@ -108,6 +130,10 @@ class RandomProgram {
 
   DbSetup DrawSetup() {
     DbSetup setup{.adjust = plan_.adjust};
+    if (plan_.is_tour) {
+      setup.families.back().min_blob_size = 256;
+      return setup;
+    }
     if (random_.OneIn(4)) setup.memory_budget = size_t{32} << 20;
     for (size_t f = 0; f < kFamilies.size(); ++f) {
       FamilySetup& family = setup.families[f];

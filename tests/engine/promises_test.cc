@@ -2,14 +2,14 @@
 //
 // Random programs (promise_program.h) compare every answer with a model. After
 // each CompactRange, they search the files for what that call must have erased
-// (erasure_ledger.h). The other tests here show that this search finds what is
+// (erasure_ledger.h). Other programs (promise_costs.h) check the limits of
+// adaptive compaction. The remaining tests show that the search finds what is
 // there.
 //
 // LISSOM_SEED replays a run; LISSOM_SCALE sets the number of programs.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <vector>
@@ -19,6 +19,7 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
+#include "tests/engine/promise_costs.h"
 #include "tests/engine/promise_draws.h"
 #include "tests/engine/promise_program.h"
 #include "tests/engine/secret_search.h"
@@ -31,8 +32,11 @@
 namespace lissom::promises_test {
 namespace {
 
+using model::CostProgram;
+using model::Costs;
 using model::Outcome;
 using model::RandomProgram;
+using model::SpaceLimit;
 
 // Calls `test` with the plans of `count` programs, until one of them fails.
 template <typename Test>
@@ -47,24 +51,19 @@ void ForEachProgram(uint64_t count, Test test) {
 }
 
 TEST(Promises, HoldForRandomProgramsWithDefaultOptions) {
-  constexpr uint64_t kPrograms = 20;
-  const uint64_t programs = Scaled(kPrograms, 2);
-  StorageCounts erasures = {};
-  ForEachProgram(programs, [&](const RandomProgram::Plan& plan) {
-    const Outcome outcome = RandomProgram(plan).Run();
-    for (size_t i = 0; i < erasures.size(); ++i) {
-      erasures[i] += outcome.erasures[i];
-    }
+  ForEachProgram(Scaled(20, 2), [](const RandomProgram::Plan& plan) {
+    RandomProgram(plan).Run();
   });
-  if (HasFailure()) return;
-  for (size_t i = 0; i < erasures.size(); ++i) {
-    std::printf("%9llu secrets were erased from %s\n",
-                static_cast<unsigned long long>(erasures[i]), kStorageNames[i]);
-    // A short run may miss a kind of storage. LOG has keys only after errors.
-    if (programs >= kPrograms &&
-        static_cast<Storage>(i) != Storage::kOtherFile) {
-      EXPECT_GT(erasures[i], 0u) << kStorageNames[i];
-    }
+}
+
+// Random programs could miss a kind of storage, so this one is always the same.
+TEST(Promises, ErasureIsCheckedInEachKindOfStorage) {
+  const Outcome outcome =
+      RandomProgram({.seed = 1, .is_tour = true}).RunTourOfStorage();
+  for (size_t i = 0; i < outcome.erasures.size(); ++i) {
+    // LOG has keys only after errors.
+    if (static_cast<Storage>(i) == Storage::kOtherFile) continue;
+    EXPECT_GT(outcome.erasures[i], 0u) << kStorageNames[i];
   }
 }
 
@@ -78,6 +77,28 @@ TEST(Promises, AdaptiveCompactionChangesNoAnswer) {
     const Outcome fixed = RandomProgram(plan).Run();
     EXPECT_EQ(adaptive.bytes_put, fixed.bytes_put);
     EXPECT_EQ(adaptive.hash_of_answers, fixed.hash_of_answers);
+  });
+}
+
+TEST(Promises, PostponingAddsAtMostAQuarterOfTheLiveData) {
+  ForEachProgram(Scaled(3), [](const RandomProgram::Plan& plan) {
+    const auto run = [&plan](bool adapts) {
+      return CostProgram(plan.seed, adapts).Overwrite(SpaceLimit::kNone);
+    };
+    const Costs fixed = run(false);
+    EXPECT_LE(run(true).peak_disk_bytes,
+              fixed.peak_disk_bytes + fixed.live_bytes / 4);
+  });
+}
+
+TEST(Promises, PostponingRejectsNoWriteThatFixedTargetsAccept) {
+  ForEachProgram(Scaled(1), [](const RandomProgram::Plan& plan) {
+    for (const auto limit : {SpaceLimit::kDisk, SpaceLimit::kMaxSpaceBytes}) {
+      const auto rejected = [&](bool adapts) {
+        return CostProgram(plan.seed, adapts).Overwrite(limit).rejected_writes;
+      };
+      EXPECT_TRUE(rejected(true) == 0 || rejected(false) > 0);
+    }
   });
 }
 

@@ -1,0 +1,159 @@
+// CostProgram is a random program of promises_test that measures what adaptive
+// compaction costs. A RandomProgram is too small for that, because nothing is
+// postponed below 16 MiB, and it reads too little to pay for a compaction.
+//
+// The sizes, writes and reads depend only on the seed, so a run with fixed
+// targets can be compared. Compactions always keep up with the writes.
+// Thread-compatible. The functions report failures to gtest.
+#ifndef LISSOM_TESTS_ENGINE_PROMISE_COSTS_H_
+#define LISSOM_TESTS_ENGINE_PROMISE_COSTS_H_
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/open_db.h"
+#include "tests/support/simulated_executor.h"
+#include "tests/support/small_disk.h"
+#include "util/os/manual_clock.h"
+#include "util/random.h"
+
+namespace lissom::model {
+
+struct Costs {
+  uint64_t live_bytes = 0;
+  uint64_t peak_disk_bytes = 0;
+  uint64_t rejected_writes = 0;
+  uint64_t bytes_put = 0;        // After the load.
+  uint64_t bytes_compacted = 0;  // What compactions have written since then.
+  // The least free space after any reads, divided by the size of the tables.
+  double free_share = 1;
+};
+
+enum class SpaceLimit : uint8_t { kNone, kDisk, kMaxSpaceBytes };
+
+class CostProgram {
+ public:
+  CostProgram(uint64_t seed, bool adapts)
+      : random_(seed),
+        executor_(std::make_shared<SimulatedExecutor>(seed, clock_)) {
+    options_.create_if_missing = true;
+    options_.file_system = disk_;
+    options_.clock = clock_;
+    options_.executor = executor_;
+    options_.random_seed = seed | 1;
+    options_.max_background_jobs = 2;
+    options_.allow_fallocate = false;  // So the tables decide the peak.
+    options_.compression = {Compression::None()};
+    options_.adaptive_compaction = adapts;
+  }
+
+  // Overwrites as many bytes as the database has, and reads nothing. The tree
+  // is that of the default options for 600 MB to 12 GB, at a smaller scale.
+  Costs Overwrite(SpaceLimit limit) {
+    const size_t table_bytes = size_t{128 << 10} << random_.Uniform(5);
+    options_.write_buffer_size = options_.target_file_size_base = table_bytes;
+    options_.max_bytes_for_level_base = 4 * table_bytes;
+    const uint64_t live = (18 + random_.Uniform(6)) << 20;
+    const uint64_t space =
+        live * (130 + random_.Uniform(70)) / 100 + 4 * table_bytes;
+    if (limit == SpaceLimit::kDisk) disk_->set_capacity(space);
+    if (limit == SpaceLimit::kMaxSpaceBytes) options_.max_space_bytes = space;
+    Load(live, 2000 + random_.Uniform(6000));
+    const uint64_t hot_keys = keys_ / (random_.OneIn(3) ? 2 : 1);
+    for (uint64_t i = 0; i < keys_; ++i) Put(random_.Uniform(hot_keys));
+    return Finish();
+  }
+
+  // Changes a part of the keys and then seeks, three times. Checkpoints keep
+  // the replaced tables on a disk with little free space.
+  Costs MostlyRead() {
+    Load(uint64_t{1} << 20, 200 + random_.Uniform(800));
+    for (int round = 0; round < 3; ++round) {
+      disk_->set_capacity(kLargeDisk);
+      const uint64_t step = uint64_t{2} << random_.Uniform(9);
+      for (uint64_t key = 0; key < keys_; key += step) Put(key);
+      EXPECT_OK(db_->Flush());
+      EXPECT_OK(db_->CreateCheckpoint({}, absl::StrCat("/copy", round)));
+      const uint64_t tables = db_->GetMetrics().table_bytes;
+      disk_->set_capacity(disk_->used() +
+                          tables * (80 + random_.Uniform(200)) / 100);
+      for (int i = 0; i < 20; ++i) Seek(1000);
+      costs_.free_share =
+          std::min(costs_.free_share,
+                   static_cast<double>(disk_->free()) /
+                       static_cast<double>(db_->GetMetrics().table_bytes));
+    }
+    return Finish();
+  }
+
+ private:
+  static constexpr uint64_t kLargeDisk = uint64_t{1} << 40;
+
+  static std::string Key(uint64_t key) { return absl::StrCat(100'000 + key); }
+
+  void Load(uint64_t bytes, size_t value_bytes) {
+    db_ = OpenDb(options_);
+    keys_ = bytes / value_bytes;
+    value_.assign(value_bytes, 'v');
+    for (uint64_t key = 0; key < keys_; ++key) Put(key);
+    EXPECT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    const Metrics metrics = db_->GetMetrics();
+    costs_.live_bytes = metrics.table_bytes;
+    costs_.bytes_put = 0;
+    compacted_in_load_ = metrics.compaction_written_bytes;
+  }
+
+  void Put(uint64_t key) {
+    const absl::Status status =
+        db_->Put({.disable_wal = true}, Key(key), value_);
+    EXPECT_TRUE(status.ok() || absl::IsResourceExhausted(status)) << status;
+    costs_.rejected_writes += status.ok() ? 0 : 1;
+    costs_.bytes_put += Key(key).size() + value_.size();
+    RunJobs();
+  }
+
+  void Seek(int count) {
+    {
+      const std::unique_ptr<Iterator> it = db_->NewIterator();
+      for (int i = 0; i < count; ++i) it->Seek(Key(random_.Uniform(keys_)));
+      EXPECT_OK(it->status());
+    }
+    RunJobs();
+  }
+
+  void RunJobs() {
+    while (executor_->RunOne()) {
+    }
+  }
+
+  Costs Finish() {
+    costs_.peak_disk_bytes = disk_->peak();
+    costs_.bytes_compacted =
+        db_->GetMetrics().compaction_written_bytes - compacted_in_load_;
+    return costs_;
+  }
+
+  Random random_;
+  const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+  const std::shared_ptr<SimulatedExecutor> executor_;
+  const std::shared_ptr<SmallDisk> disk_ =
+      std::make_shared<SmallDisk>(kLargeDisk);
+  Options options_;
+  std::unique_ptr<DB> db_;
+  uint64_t keys_ = 0;
+  std::string value_;
+  uint64_t compacted_in_load_ = 0;
+  Costs costs_;
+};
+
+}  // namespace lissom::model
+
+#endif  // LISSOM_TESTS_ENGINE_PROMISE_COSTS_H_
