@@ -652,7 +652,9 @@ struct FlushOptions {
 // The options of DB::CompactRange.
 struct CompactRangeOptions {
   // Cancels the call. When a stop is requested, the call's running compactions
-  // are cancelled, no new one starts, and the call returns kCancelled.
+  // are cancelled, no new one starts, and the call returns kCancelled. The work
+  // that is done stays, and a compaction that was stopped halfway is finished
+  // in the background.
   std::stop_token stop = {};
   // Also rewrite the SSTables of the deepest level that existed before the
   // call, which applies the current options to them, and erase deleted data
