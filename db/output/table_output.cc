@@ -431,9 +431,9 @@ absl::Status ReadValue(InternalIterator& it, EntryKind kind,
 }
 
 // Polls the callbacks of a merge, and finds the key at which it ends early.
-class Pacer {
+class MergePoller {
  public:
-  Pacer(const PartInput& input, TableOutput& output)
+  MergePoller(const PartInput& input, TableOutput& output)
       : input_(input), output_(output) {}
 
   // Call it for each entry. It polls after 1024 entries or 1 MiB of values, and
@@ -495,7 +495,7 @@ void CountEntry(const PartInput& input, const InternalEntry& entry) {
 absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
                       TableOutput& output, OutputResult& result) {
   OutputCounts& counts = result.counts;
-  Pacer pacer(input, output);
+  MergePoller poller(input, output);
   InternalIterator& it = input.entries;
   OperandWriter operands(input, output, counts);
   const bool has_rules = input.rules.any();
@@ -514,7 +514,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
         output.order().CompareUser(key.user_key, *input.end) >= 0) {
       break;
     }
-    if (!pacer.GoesOn()) return absl::CancelledError("the job was cancelled");
+    if (!poller.GoesOn()) return absl::CancelledError("the job was cancelled");
     const EntryFilter::Verdict verdict = filter.Judge(key);
     if (operands.pending() && verdict != EntryFilter::Verdict::kFold) {
       // An obsolete tombstone says that the key has no older version. So does a
@@ -526,7 +526,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
     }
     if (filter.at_new_key()) {
       key_has_output = false;
-      if (pacer.EndsBefore(key.user_key)) {
+      if (poller.EndsBefore(key.user_key)) {
         result.early_end = key.user_key;
         break;
       }
@@ -546,8 +546,8 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
                                                     : nullptr;
         if (compressed == nullptr)
           LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
-        pacer.NoteValue(compressed != nullptr ? compressed->size
-                                              : value.size());
+        poller.NoteValue(compressed != nullptr ? compressed->size
+                                               : value.size());
         if (key_has_output) output.NoteOldVersion(key, value, compressed);
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,

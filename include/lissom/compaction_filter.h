@@ -84,8 +84,8 @@ class LISSOM_EXPORT CompactionFilterFactory {
   virtual ~CompactionFilterFactory() = default;
 
   // Returns the filter for one compaction, or for one of its parts if the
-  // compaction is split across several threads. If it returns null, all values
-  // are kept.
+  // compaction is long or is split across several threads. If it returns null,
+  // all values are kept.
   virtual std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) = 0;
 

@@ -636,7 +636,10 @@ class CrashTest : public testing::Test {
         script_->files().operation_count(), images_ + nested_images_,
         nested_images_, copies_, partial_images_, counts.ToString().c_str());
     EXPECT_GT(copies_, 0u);
-    EXPECT_TRUE(partial_images_ > 0 || !InterruptedCompactions::kHasEffect);
+    // A short script may have no compaction with several steps.
+    if (InterruptedCompactions::kHasEffect && Scaled(100) >= 100) {
+      EXPECT_GT(partial_images_, 0u);
+    }
     EXPECT_GT(nested_images_, 0u);
   }
 
