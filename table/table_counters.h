@@ -31,6 +31,9 @@ class TableCounters {
   uint64_t misses(Rank rank) const {
     return counters_.Sum(IndexOf(kMisses, rank));
   }
+  uint64_t misses_of_thread(Rank rank) const {
+    return counters_.Own(IndexOf(kMisses, rank));
+  }
   uint64_t failed_opens() const { return counters_.Sum(kFailedOpens); }
 
  private:

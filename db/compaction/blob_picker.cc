@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -92,7 +94,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const std::vector<uint64_t> files =
       DeadestFiles(version, allowed, search.space, StuckFiles(search));
   // Take a table of the deadest file, so that this one is freed first.
-  std::vector<RankedTable> tables;
+  std::multimap<double, std::pair<int, TablePtr>, std::greater<>> tables;
   for (int n = kLastLevel; n >= 0; --n) {
     for (const auto& table : version.level(n)) {
       double rank = 0;
@@ -101,14 +103,13 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
         const BlobSet::Entry& file = *version.blobs().Find(use.file.number);
         rank = std::max(rank, DeadRatio(file.dead_bytes(), file.live_bytes));
       }
-      if (rank > 0) tables.push_back({rank, n, table});
+      if (rank > 0) tables.insert({rank, {n, table}});
     }
   }
-  SortByRank(tables);
-  for (const RankedTable& each : tables) {
+  for (const auto& [rank, each] : tables) {
     MaybePlan plan =
-        search.ForTable(CompactionPlan::Reason::kBlobGarbage, each.level,
-                        each.table, /*goes_down=*/false);
+        search.ForTable(CompactionPlan::Reason::kBlobGarbage, each.first,
+                        each.second, /*goes_down=*/false);
     if (!plan.has_value()) continue;
     plan->emptied_blob_files = files;
     if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;

@@ -32,8 +32,7 @@ void AddAll(const Claims& from, Claims& to) {
 MaybePlan CompactionScheduler::Next(const VersionPtr& version,
                                     const Conditions& conditions) {
   SettleRequests(version);
-  RuleState state = state_;
-  PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
+  PlanSearch search = BeginSearch(version, conditions, AllClaims());
   auto [plan, too_large] = PickPlan(search, KindsOfRules(conditions));
   if (!plan.has_value()) {
     if (too_large.has_value()) NoteNoSpace(*too_large, version, conditions);
@@ -66,14 +65,12 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
     throw;
   }
   ++last_id_;
-  state_ = std::move(state);
   return std::move(plan);
 }
 
 bool CompactionScheduler::HasWork(const VersionPtr& version,
                                   const Conditions& conditions) const {
-  RuleState state = state_;
-  PlanSearch search = BeginSearch(version, conditions, AllClaims(), state);
+  PlanSearch search = BeginSearch(version, conditions, AllClaims());
   const unsigned kinds = KindsOfRules(conditions);
   const auto [plan, too_large] =
       PickPlan(search, waits_for_space_ ? kinds & kRemovalRules : kinds);
@@ -85,8 +82,7 @@ bool CompactionScheduler::Splits(const VersionPtr& version,
   for (const auto& [id, running] : running_) {
     if (running.splits) return true;
   }
-  RuleState state = state_;
-  PlanSearch search = BeginSearch(version, conditions, {}, state);
+  PlanSearch search = BeginSearch(version, conditions, {});
   search.may_split = MaySplit(conditions);
   const MaybePlan plan = SplitHugeTable(search);
   return plan.has_value() && plan->splits;
@@ -94,9 +90,8 @@ bool CompactionScheduler::Splits(const VersionPtr& version,
 
 PlanSearch CompactionScheduler::BeginSearch(const VersionPtr& version,
                                             const Conditions& conditions,
-                                            Claims claims,
-                                            RuleState& state) const {
-  PlanSearch search(version, options_, std::move(claims), conditions, state);
+                                            Claims claims) const {
+  PlanSearch search(version, options_, std::move(claims), conditions, state_);
   search.space = SpaceLeft(conditions);
   search.requests = requests_;
   search.running = running();
@@ -247,7 +242,7 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
     NoteDeferral(plan, ended, DeferralOf(status), conditions.now);
   }
   SettleRequests(version);
-  if (status.ok()) NoteSkippedRanges(plan, *version, state_);
+  if (status.ok()) HandLostTimeOn(plan, *version);
 }
 
 // If a plan began before the last failure, its success does not show that the

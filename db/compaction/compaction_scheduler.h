@@ -182,10 +182,8 @@ class CompactionScheduler {
     bool has_new_space = false;  // NoteSpace was called while it ran.
   };
 
-  // `state` is a copy of state_, which the rules may change.
   PlanSearch BeginSearch(const VersionPtr& version,
-                         const Conditions& conditions, Claims claims,
-                         RuleState& state) const;
+                         const Conditions& conditions, Claims claims) const;
   unsigned KindsOfRules(const Conditions& conditions) const;
   // Returns the request that the plan belongs to, or null.
   std::shared_ptr<ManualCompaction> RequestOf(const CompactionPlan& plan) const;

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <span>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "db/compaction/rules.h"
+#include "db/compaction/skipped_range.h"
+#include "util/excess.h"
 
 namespace lissom {
 namespace {
@@ -72,7 +76,7 @@ MaybePlan PassFrontDeletes(const PlanSearch& search) {
   return search.IfFree(std::move(plan));
 }
 
-// Would this plan of level 0 rewrite much more than it brings and removes?
+// Would this plan rewrite much more than it brings and removes?
 bool RewritesTooMuch(const PlanSearch& search, const CompactionPlan& plan) {
   const Version& version = search.version();
   double brought = 0;
@@ -118,40 +122,26 @@ MaybePlan PickLevel0(const PlanSearch& search) {
   return MergeLevel0(search, kMinMerged, search.MaxMergedBytes());
 }
 
-// Returns the tables of a level in the order in which they should be compacted:
-// those first that overlap the fewest bytes of the next level for each byte of
-// their own. Equal tables are in the order of their keys, beginning after the
-// last compacted key, so that each of them has its turn.
-std::vector<RankedTable> ByOverlap(const PlanSearch& search, int level) {
+// Picks the table that overlaps the fewest bytes of the next level for each
+// byte of its own, among those that can leave the level now. Of equal tables
+// the oldest comes first, so that each of them has its turn.
+MaybePlan PickLevel(const PlanSearch& search, const DueLevel& due) {
+  if (due.level == 0) return PickLevel0(search);
   const Version& version = search.version();
-  const auto last_key = search.state.last_key.find(level);
-  std::vector<RankedTable> ranked;
-  ptrdiff_t had_their_turn = 0;
-  for (const auto& table : version.level(level)) {
+  const int below = due.level + 1;
+  std::vector<std::tuple<double, uint64_t, const TablePtr*>> ranked;
+  for (const auto& table : version.level(due.level)) {
     const TableMetadata& meta = table->meta();
     const auto overlap = static_cast<double>(BytesWithin(
-        version, level + 1, meta.smallest.user_key, meta.largest.user_key));
-    const double own = std::max(BytesWithHidden(version, meta, level + 1), 1.0);
-    ranked.push_back({.rank = -overlap / own, .table = table});
-    if (last_key != search.state.last_key.end() &&
-        version.order().CompareUser(meta.largest.user_key, last_key->second) <=
-            0) {
-      ++had_their_turn;
-    }
+        version, below, meta.smallest.user_key, meta.largest.user_key));
+    const double own = std::max(BytesWithHidden(version, meta, below), 1.0);
+    ranked.emplace_back(overlap / own, meta.number, &table);
   }
-  std::rotate(ranked.begin(), ranked.begin() + had_their_turn, ranked.end());
-  SortByRank(ranked);
-  return ranked;
-}
-
-// Picks the first table in the order of ByOverlap that can leave the level now.
-MaybePlan PickLevel(const PlanSearch& search, const DueLevel& due) {
-  for (const RankedTable& each : ByOverlap(search, due.level)) {
-    MaybePlan plan = search.ForTable(Reason::kLevelSize, due.level, each.table);
+  std::ranges::sort(ranked);
+  for (const auto& [rank, number, table] : ranked) {
+    MaybePlan plan = search.ForTable(Reason::kLevelSize, due.level, *table);
     if (!plan.has_value()) continue;
     if (plan->moves()) search.WidenMove(*plan, due.excess_bytes);
-    search.state.last_key[due.level] =
-        plan->inputs.back()->meta().largest.user_key;
     return plan;
   }
   return std::nullopt;
@@ -174,30 +164,69 @@ Version::Tables WorthMerging(Version::Tables run) {
   return left.empty() ? WorthMerging(run.subspan(largest + 1)) : left;
 }
 
-// Returns the tables of the level on which reads have lost the most time.
-Version::Level SlowestTables(const PlanSearch& search,
-                             const LevelSummary& level) {
+// Returns the tables of the level on which reads have lost the most time. Those
+// with slow tombstones come first, because the others may all be waiting.
+Version::Level SlowestTables(const LevelSummary& level) {
+  if (!level.slows_reads) return {};
   // Readers change the times, so the sort needs copies of them.
-  std::vector<std::pair<uint64_t, size_t>> times;
-  for (size_t i = 0; i < level.tables.size(); ++i) {
-    if (level.tables[i]->slows_reads() && !search.Waits(level.tables[i]))
-      times.emplace_back(level.tables[i]->lost_time(), i);
+  std::vector<std::tuple<bool, uint64_t, const TablePtr*>> times;
+  for (const auto& table : level.tables) {
+    if (table->slows_reads())
+      times.emplace_back(table->has_slow_tombstones(), table->lost_time(),
+                         &table);
   }
-  const auto end =
-      times.begin() + std::min<ptrdiff_t>(std::ssize(times), kMaxRankedTables);
-  std::partial_sort(times.begin(), end, times.end(), std::greater());
+  std::ranges::sort(times, std::greater());
   Version::Level slowest;
-  for (auto it = times.begin(); it != end; ++it)
-    slowest.push_back(level.tables[it->second]);
+  for (size_t i = 0; i < std::min(times.size(), kMaxRankedTables); ++i)
+    slowest.push_back(*std::get<2>(times[i]));
   return slowest;
+}
+
+// Returns a plan that takes an extra sorted run down, if reads have paid for
+// it. If that would rewrite too much, it may merge runs of level 0 instead.
+MaybePlan MergeExtraRun(const PlanSearch& search, int level,
+                        const TablePtr& table) {
+  if (level == kLastLevel || search.Waits(table)) return std::nullopt;
+  MaybePlan plan = search.ForTable(Reason::kReads, level, table);
+  if (!plan.has_value()) return plan;
+  if (plan->moves()) {
+    search.WidenMove(*plan, UINT64_MAX);
+  } else if (RewritesTooMuch(search, *plan)) {
+    if (level > 0) return std::nullopt;
+    plan = MergeLevel0(search, 2, search.MaxMergedBytes());
+    // The oldest table must grow by half, or it would be rewritten too often.
+    if (!plan || 3 * plan->inputs.back()->meta().size > 2 * plan->input_bytes())
+      return std::nullopt;
+    plan->reason = Reason::kReads;
+  }
+  uint64_t lost = 0;
+  // One run stays in a merge within level 0, and so do tombstones that a
+  // snapshot needs.
+  for (const auto& input :
+       std::span(plan->inputs).subspan(plan->stays_in_level() ? 1 : 0)) {
+    const bool all_see = search.conditions.AllSee(input->meta());
+    lost +=
+        Excess(input->lost_time(), all_see ? 0 : input->skipped_tombstones());
+  }
+  const uint64_t cost = TimeOfPlan(search, *plan, plan->tables());
+  // Without this minimum, short reads would seem to be old iterators.
+  const absl::Duration since =
+      search.conditions.now -
+      std::max(cost / 2 * kTimeUnit, absl::Milliseconds(50));
+  const auto is_kept = [since](const TablePtr& each) {
+    return each->view_ages().KeptSince(each->meta().number, since);
+  };
+  if (lost < cost ||
+      (!plan->moves() && std::ranges::any_of(plan->tables(), is_kept)))
+    plan.reset();
+  return plan;
 }
 
 }  // namespace
 
 MaybePlan CompactDueLevel(const PlanSearch& search) {
   for (const DueLevel& due : search.DueLevels()) {
-    MaybePlan plan =
-        due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
+    MaybePlan plan = PickLevel(search, due);
     if (!plan.has_value()) continue;  // In use, or in quarantine.
     plan->score = due.score;
     return plan;
@@ -216,8 +245,7 @@ MaybePlan CompactCheapLevel(const PlanSearch& search) {
   for (const DueLevel& due :
        DueLevelsOf(search.version(), fixed, search.claims().leaving)) {
     if (search.version().level(due.level).size() > kMaxRankedTables) continue;
-    MaybePlan plan =
-        due.level == 0 ? PickLevel0(search) : PickLevel(search, due);
+    MaybePlan plan = PickLevel(search, due);
     if (plan.has_value() && !plan->stays_in_level() &&
         4 * TotalBytes(plan->overlapping) <= TotalBytes(plan->inputs)) {
       plan->score = due.score;
@@ -227,28 +255,32 @@ MaybePlan CompactCheapLevel(const PlanSearch& search) {
   return std::nullopt;
 }
 
-// Tables go down when reads have lost as much time on them as their compaction
-// takes. Whatever the reads do next, that costs at most twice the minimum.
-MaybePlan MergeSlowRun(const PlanSearch& search) {
-  if (!search.options().adaptive_compaction ||
-      search.conditions.space.shortage > 0) {
-    return std::nullopt;
-  }
-  for (int n = 0; n < kLastLevel; ++n) {
-    const LevelSummary& level = search.version().summary(n);
-    if (!level.slows_reads.load(std::memory_order_relaxed)) continue;
-    for (const auto& table : SlowestTables(search, level)) {
-      MaybePlan plan = search.ForTable(Reason::kReads, n, table);
+// A plan runs when reads have lost as much time on its tables as it takes.
+// Whatever the reads do next, that costs at most twice the minimum. Tombstones
+// slow a queue down without bound, so they may come before a due level. They
+// wait while a snapshot is older than their table, because some would stay.
+MaybePlan CompactForReads(const PlanSearch& search) {
+  const CompactionConditions& conditions = search.conditions;
+  const std::vector<DueLevel> due = search.DueLevels();
+  const bool merges_runs = search.options().adaptive_compaction &&
+                           due.empty() && conditions.space.shortage <= 0;
+  for (int n = 0; n <= kLastLevel; ++n) {
+    for (const auto& table : SlowestTables(search.version().summary(n))) {
+      MaybePlan plan;
+      if (table->has_slow_tombstones() && conditions.AllSee(table->meta()))
+        plan = PlanForTombstones(
+            search, n, table,
+            due.empty() ? 1 : std::max(1.0, due.front().score));
+      if (!plan.has_value() && merges_runs)
+        plan = MergeExtraRun(search, n, table);
       if (!plan.has_value()) continue;
-      uint64_t lost = 0;
-      for (const auto& input : plan->inputs) lost += input->lost_time();
-      if (plan->moves()) {
-        search.WidenMove(*plan, UINT64_MAX);
-      } else if (lost <
-                 TimeOfMerging(plan->input_entries(), plan->input_bytes())) {
-        continue;
-      }
-      if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
+      // The inputs may stay on disk, as for a checkpoint. The small plans of a
+      // queue also run on a fuller disk.
+      const uint64_t bytes = BytesNeeded(*plan);
+      uint64_t spare = conditions.left_by_reads;
+      if (plan->moves() || plan->reason == Reason::kTombstones)
+        spare = std::min(spare, search.space.lendable + 3 * bytes);
+      if (search.space.max_budget >= bytes + spare) return plan;
     }
   }
   return std::nullopt;

@@ -51,22 +51,6 @@ int Level0Limit(const ColumnFamilyOptions& options) {
                   options.level0_stop_writes_trigger);
 }
 
-// The run that a plan has merged into is as slow as before. If its new tables
-// started at zero, each merge from above would put its own merge off.
-void KeepLostTime(const CompactionPlan& plan, const Version& after) {
-  uint64_t lost = 0;
-  for (const auto& table : plan.overlapping) lost += table->lost_time();
-  if (lost == 0) return;
-  const Version::Level tables =
-      after.Overlapping(plan.output_level, plan.span());
-  const double per_byte =
-      static_cast<double>(lost) / static_cast<double>(TotalBytes(tables) + 1);
-  for (const auto& table : tables) {
-    table->AddLostTime(static_cast<uint64_t>(
-        per_byte * static_cast<double>(table->meta().size)));
-  }
-}
-
 }  // namespace
 
 int MaxPostponedTables(const ColumnFamilyOptions& options) {
@@ -138,7 +122,6 @@ LevelTargets Patience::Bounds(const Version& version,
 
 void Patience::NoteCompaction(const CompactionPlan& plan, const Version& after,
                               const ColumnFamilyOptions& options) {
-  if (plan.reason == CompactionPlan::Reason::kReads) KeepLostTime(plan, after);
   if (plan.reason != CompactionPlan::Reason::kLevel0Count ||
       plan.stays_in_level() || plan.moves() || plan.inputs.empty()) {
     return;

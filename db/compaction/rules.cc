@@ -1,13 +1,11 @@
 #include "db/compaction/rules.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "db/compaction/blob_picker.h"
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/front_deletes.h"
-#include "db/compaction/skipped_range.h"
 #include "db/compaction/steps.h"
 
 namespace lissom {
@@ -49,15 +47,13 @@ constexpr struct {
     {SplitHugeTable, kAwaitedRules},
     {ReclaimGarbage, kOtherRules, SpaceComesFirst},
     {CollectBlobGarbage, kOtherRules, BlobsComeFirst},
-    {FinishDivision, kDueRules},
-    {CompactSkippedTombstones, kDueRules},
+    {CompactForReads, kDueRules},
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
     {CompactCheapLevel, kDueRules, NoLevelWaits},
     {ReclaimGarbage, kDueRules, NoLevelWaits},
     {FinishPartialTables, kOtherRules, NoLevelWaits},
     {MergeSmallTables, kDueRules, NoLevelWaits},
     {CollectBlobGarbage, kOtherRules},
-    {MergeSlowRun, kOtherRules, NoLevelWaits},
     {MergeStuckLevel0, kOtherRules},
     {MeasureRangeDeletes, kOtherRules},
 };
@@ -106,7 +102,7 @@ Choice PickPlan(PlanSearch& search, unsigned kinds) {
 PlanSearch::PlanSearch(std::shared_ptr<const Version> version,
                        const ColumnFamilyOptions& options, Claims claims,
                        const CompactionConditions& current,
-                       RuleState& remembered)
+                       const RuleState& remembered)
     : PlanMaker(std::move(version), options, remembered.quarantined,
                 std::move(claims),
                 current.allows_postponing ? &remembered.patience : nullptr),
@@ -126,10 +122,6 @@ bool PlanSearch::Level0IsOverdue() const {
 
 bool PlanSearch::Waits(const TablePtr& table) const {
   return std::ranges::find(front_deletes, table) != front_deletes.end();
-}
-
-void SortByRank(std::vector<RankedTable>& tables) {
-  std::ranges::stable_sort(tables, std::greater(), &RankedTable::rank);
 }
 
 }  // namespace lissom

@@ -7,19 +7,17 @@
 //
 // Repeated compactions come to an end, because each plan takes a table to a
 // deeper level, leaves fewer tables, or removes the cause for which it was
-// picked. The tables of a division begin without skips. Rewrites for `ttl` are
+// picked. A division halves the cost of what follows. Rewrites for `ttl` are
 // the exception if they take longer than `ttl`. They end only with
 // Conditions::rewrites_until.
 #ifndef LISSOM_DB_COMPACTION_RULES_H_
 #define LISSOM_DB_COMPACTION_RULES_H_
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <span>
-#include <string>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -38,6 +36,7 @@ struct CompactionConditions {
   SequenceNumber oldest_snapshot = 0;
   // Includes what the running plans of all column families will use.
   CompactionSpace space = {};
+  uint64_t left_by_reads = 0;  // Plans for reads leave this much of it.
   // All sequences at which a reader may read, ascending; the last one stands
   // for now (SnapshotList::ForJob). Empty: unknown; then tables that range
   // deletes hide stay.
@@ -67,14 +66,10 @@ struct CompactionConditions {
   }
 };
 
-// What the rules remember between plans. It is only in memory.
+// What the scheduler remembers for the rules. It is only in memory.
 struct RuleState {
   // Damaged files that a compaction has found. No plan may use them.
   std::set<uint64_t> quarantined;
-  // For each level, the largest user key of the last plan that was due by size.
-  std::map<int, std::string> last_key;
-  // For each level, the samples of a division whose range has yet to go down.
-  std::map<int, std::vector<std::string>> divided = {};
   Patience patience = {};
 };
 
@@ -83,7 +78,7 @@ struct RuleState {
 struct PlanSearch : PlanMaker {
   PlanSearch(std::shared_ptr<const Version> version,
              const ColumnFamilyOptions& options, Claims claims,
-             const CompactionConditions& current, RuleState& remembered);
+             const CompactionConditions& current, const RuleState& remembered);
 
   // Has level 0 reached its slowdown trigger? Postponed tables count, because
   // they bring it closer to the stop trigger.
@@ -100,7 +95,7 @@ struct PlanSearch : PlanMaker {
   uint64_t MaxMergedBytes() const { return conditions.space.max_budget / 4; }
 
   const CompactionConditions& conditions;
-  RuleState& state;
+  const RuleState& state;
   const Version::Level front_deletes;
 
   // The scheduler sets these.
@@ -141,19 +136,10 @@ PickAgain WhenToPickAgain(const Version& version,
                           const ColumnFamilyOptions& options,
                           const CompactionConditions& conditions);
 
-// A table that a rule would like to compact. The highest rank comes first, and
-// SortByRank keeps the order of equal ones.
-struct RankedTable {
-  double rank = 0;
-  int level = 0;
-  TablePtr table;
-};
-void SortByRank(std::vector<RankedTable>& tables);
-
 // The rules of level_rules.cc keep the tree in shape.
 MaybePlan CompactDueLevel(const PlanSearch& search);
 MaybePlan CompactCheapLevel(const PlanSearch& search);
-MaybePlan MergeSlowRun(const PlanSearch& search);
+MaybePlan CompactForReads(const PlanSearch& search);
 MaybePlan MergeStuckLevel0(const PlanSearch& search);
 MaybePlan MergeSmallTables(const PlanSearch& search);
 

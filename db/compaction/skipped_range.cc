@@ -7,14 +7,17 @@
 #include <utility>
 #include <vector>
 
+#include "db/output/table_output.h"
+#include "util/excess.h"
+
 namespace lissom {
 namespace {
 
 using Samples = std::span<const std::string>;
 
-Version::Level TablesAtSamples(const Version& version, int level,
-                               Samples samples) {
-  return version.Overlapping(level, samples.front(), samples.back());
+bool HasPaid(const TableFile& table, double times, uint64_t time) {
+  return static_cast<double>(table.skipped_tombstones()) >=
+         times * static_cast<double>(time);
 }
 
 // The first sample does not count, because the range was chosen to begin there.
@@ -32,8 +35,8 @@ Samples CheapestSamples(const CompactionPlan& whole, uint64_t divided_bytes,
     for (size_t count = 2; first + count <= all.size(); ++count) {
       const Samples some = all.subspan(first, count);
       const auto bytes = static_cast<double>(
-          divided_bytes + TotalBytes(TablesAtSamples(
-                              *whole.version, whole.output_level, some)));
+          divided_bytes + BytesWithin(*whole.version, whole.output_level,
+                                      some.front(), some.back()));
       if (bytes >= min_cost) break;
       const double cost = bytes / ShareOfSamples(some, all);
       if (cost >= min_cost) continue;
@@ -68,7 +71,6 @@ MaybePlan DivideForSkips(const PlanSearch& search, const CompactionPlan& whole,
   const Samples best = CheapestSamples(whole, TotalBytes(divided), all);
   if (best.empty()) return std::nullopt;
   CompactionPlan plan = search.Stay(whole.reason, whole.start_level, divided);
-  uint64_t entries = plan.input_entries();  // Of the tables of both plans.
   TableCuts& cuts = plan.cuts;
   cuts.samples.assign(best.begin(), best.end());
   const KeyOrder& order = search.version().order();
@@ -80,94 +82,44 @@ MaybePlan DivideForSkips(const PlanSearch& search, const CompactionPlan& whole,
       cuts.before = below.smallest.user_key;
       break;
     } else {
-      entries += below.entries;
+      divided.push_back(each);  // The second plan merges it.
     }
   }
-  if (!cuts.divide() ||
-      ShareOfSamples(best, all) * SkipScore(*table, entries) < min_score) {
+  if (!cuts.divide() || !HasPaid(*table, min_score / ShareOfSamples(best, all),
+                                 TimeOfPlan(search, whole, divided)))
     return std::nullopt;
-  }
   return search.IfFree(std::move(plan));
 }
 
-// Returns the second plan, whether it is free or not; nullopt if `level` has no
-// table at the `samples` of the first one.
-MaybePlan DownAfterDivision(const PlanMaker& maker, int level,
-                            Samples samples) {
-  const Version& version = maker.version();
-  Version::Level tables = TablesAtSamples(version, level, samples);
-  if (level == 0) {
-    // Tables that were flushed meanwhile stay, and so do the other parts.
-    std::erase_if(tables, [&](const auto& table) {
-      const TableMetadata& meta = table->meta();
-      return meta.EndsBefore(version.order(), samples.front()) ||
-             version.order().CompareUser(meta.smallest.user_key,
-                                         samples.back()) > 0;
-    });
-    if (!tables.empty()) tables.erase(tables.begin(), tables.end() - 1);
+// Returns the oldest table of the level that covers the key, or null.
+const TableFile* OldestAt(const Version& version, int level,
+                          std::string_view key) {
+  const Version::Target target = version.TargetOf(key);
+  if (level > 0) return version.TableFor(level, target);
+  for (size_t i = version.level(0).size(); i-- > 0;) {
+    if (version.Covers(0, i, target)) return version.level(0)[i].get();
   }
-  if (tables.empty()) return std::nullopt;
-  CompactionPlan plan =
-      maker.Down(CompactionPlan::Reason::kTombstones, level, tables);
-  // If the middle part is gone, this may be a table with older ones below it.
-  if (!CheckPlan(plan).ok()) return std::nullopt;
-  return plan;
-}
-
-// Hands the samples of a finished plan on to its new tables in `after`. These
-// may be due for their tombstones before any read has come to them.
-void HandSamplesOn(const CompactionPlan& plan, const Version& after) {
-  if (plan.stays_in_level() || plan.output_level == kLastLevel ||
-      after.level(plan.output_level).empty()) {
-    return;
-  }
-  const auto hand_on = [&](Samples samples) {
-    for (const std::string& key : samples) {
-      const TableFile* const table =
-          after.TableFor(plan.output_level, after.TargetOf(key));
-      if (table != nullptr && table->meta().tombstones > 0) {
-        table->skip_samples().Offer(key);
-      }
-    }
-  };
-  if (!plan.cuts.samples.empty()) return hand_on(plan.cuts.samples);
-  for (const auto& table : plan.inputs) {
-    hand_on(table->skip_samples().Sorted(after.order()));
-  }
+  return nullptr;
 }
 
 }  // namespace
 
-double SkipScore(const TableFile& table, uint64_t entries) {
-  return static_cast<double>(table.skipped_tombstones()) /
-         static_cast<double>(SkipsWorthWriting(entries));
-}
-
-Version::Tables MayHaveSkips(const Version& version, int level) {
-  return version.has_range_deletes() ? version.level(level)
-                                     : version.summary(level).with_removable;
-}
-
-MaybePlan CompactSkippedTombstones(const PlanSearch& search) {
-  const std::vector<DueLevel> due = search.DueLevels();
-  const double min_score = due.empty() ? 1 : due.front().score;
-  std::vector<RankedTable> found;
-  for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : MayHaveSkips(search.version(), n)) {
-      if (table->skipped_tombstones() == 0) continue;
-      const double score = SkipScore(*table, table->meta().entries);
-      if (score >= min_score && search.conditions.AllSee(table->meta())) {
-        found.push_back({score, n, table});
-      }
-    }
+uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
+                    const Version::Level& tables) {
+  if (plan.moves()) return TimeOfMerging(0, 0);
+  uint64_t bytes = TotalBytes(tables);
+  double slowdown = tables.front()->merge_speed().Slowdown(
+      CompressionOf(search.options(), plan.output_level));
+  // A queue lies in one or two tables. Their bytes do not count, because its
+  // reads also pay for the hidden values, and for a slow machine.
+  if (plan.reason == CompactionPlan::Reason::kTombstones) {
+    uint64_t largest = 0;
+    for (const auto& each : tables)
+      largest = std::max(largest, each->meta().size);
+    bytes = Excess(bytes, 2 * largest);
+    slowdown = std::max(1.0, slowdown / 4);
   }
-  SortByRank(found);
-  for (const RankedTable& each : found) {
-    MaybePlan plan =
-        PlanForTombstones(search, each.level, each.table, min_score);
-    if (plan.has_value()) return plan;
-  }
-  return std::nullopt;
+  return TimeOfMerging(TotalEntries(tables), bytes, slowdown);
 }
 
 MaybePlan PlanForTombstones(const PlanSearch& search, int level,
@@ -175,41 +127,57 @@ MaybePlan PlanForTombstones(const PlanSearch& search, int level,
   MaybePlan plan =
       search.ForTable(CompactionPlan::Reason::kTombstones, level, table);
   if (!plan.has_value()) return std::nullopt;
+  if (level == 0) {
+    // The middle part of a division leaves wide tables behind that are newer.
+    CompactionPlan alone = search.Down(plan->reason, 0, {table});
+    if (TotalBytes(alone.overlapping) < TotalBytes(plan->overlapping) / 2 &&
+        CheckPlan(alone).ok())
+      plan = std::move(alone);
+  }
   plan->cuts.samples = table->skip_samples().Sorted(search.version().order());
   MaybePlan division = DivideForSkips(search, *plan, table, min_score);
   if (division.has_value()) return division;
-  const uint64_t written = plan->moves() ? 0 : plan->input_entries();
-  if (SkipScore(*table, written) < min_score) plan.reset();
+  if (!HasPaid(*table, min_score, TimeOfPlan(search, *plan, plan->tables())))
+    plan.reset();
   return plan;
 }
 
-MaybePlan FinishDivision(const PlanSearch& search) {
-  auto& divided = search.state.divided;
-  for (auto at = divided.begin(); at != divided.end();) {
-    MaybePlan plan = DownAfterDivision(search, at->first, at->second);
-    if (plan.has_value() && !search.IsFree(*plan)) {
-      ++at;
-      continue;
+void HandLostTimeOn(const CompactionPlan& plan, const Version& after) {
+  const int level = plan.output_level;
+  // The run that a plan has merged into is as slow as before. If its new tables
+  // started at zero, each merge from above would put its own merge off.
+  if (plan.reason == CompactionPlan::Reason::kReads && level > 0) {
+    uint64_t lost = 0;
+    for (const auto& table : plan.overlapping) lost += table->lost_time();
+    const Version::Level tables = after.Overlapping(level, plan.span());
+    const double per_byte =
+        static_cast<double>(lost) / static_cast<double>(TotalBytes(tables) + 1);
+    for (const auto& table : tables) {
+      table->AddLostTime(static_cast<uint64_t>(
+          per_byte * static_cast<double>(table->meta().size)));
     }
-    if (plan.has_value()) plan->cuts.samples = at->second;
-    at = divided.erase(at);
-    if (plan.has_value()) return plan;
   }
-  return std::nullopt;
-}
-
-void NoteSkippedRanges(const CompactionPlan& plan, const Version& after,
-                       RuleState& state) {
-  const int level = plan.start_level;
-  if (!plan.measures()) state.divided.erase(level);
-  // Only the middle part of a division may go down next. Any other table at its
-  // samples may be wide, as when FitPlan has left the oldest tables out.
-  if (plan.cuts.divide() &&
-      (level > 0 || plan.inputs.back() == plan.version->level(0).back()) &&
-      !TablesAtSamples(after, level, plan.cuts.samples).empty()) {
-    state.divided[level] = plan.cuts.samples;
+  const bool divides = plan.cuts.divide();
+  if (!divides && (plan.stays_in_level() || level == kLastLevel)) return;
+  // New tables may be due for their tombstones before any read comes to them.
+  for (const auto& input : plan.inputs) {
+    uint64_t skips = divides ? input->skipped_tombstones() : 0;
+    for (const std::string& key :
+         divides ? plan.cuts.samples
+                 : input->skip_samples().Sorted(after.order())) {
+      const TableFile* const table = OldestAt(after, level, key);
+      // If FitPlan has left the oldest tables out, this may be one of them.
+      if (table == nullptr ||
+          table->meta().largest_sequence <
+              plan.inputs.back()->meta().smallest_sequence) {
+        continue;
+      }
+      if (divides || table->meta().tombstones > 0)
+        table->skip_samples().Offer(key);
+      if (table->AddSkippedTombstones(std::exchange(skips, 0)))
+        after.summary(level).slows_reads = true;
+    }
   }
-  HandSamplesOn(plan, after);
 }
 
 }  // namespace lissom

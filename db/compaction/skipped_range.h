@@ -8,8 +8,8 @@
 //                                          [ a..p ][    q3    ][ r..z ]
 //
 // The first *divides* the table in its level, where the tables of the next
-// level around the range end and begin. The second takes the middle part down.
-// Nothing here does I/O.
+// level around the range end and begin. The middle part inherits the time that
+// reads have lost, so the second plan takes it down. Nothing here does I/O.
 #ifndef LISSOM_DB_COMPACTION_SKIPPED_RANGE_H_
 #define LISSOM_DB_COMPACTION_SKIPPED_RANGE_H_
 
@@ -19,30 +19,19 @@
 
 namespace lissom {
 
-// Returns the time that reads have spent on skipping the tombstones of the
-// table, divided by the time of a compaction that writes `entries` entries.
-// From 1 on, that compaction is due.
-double SkipScore(const TableFile& table, uint64_t entries);
+// Returns the time of the plan if it merges `tables` (merge_cost.h).
+uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
+                    const Version::Level& tables);
 
-// Returns the tables of a level in which reads may have to skip entries.
-Version::Tables MayHaveSkips(const Version& version, int level);
-
-// Picks the table with the highest SkipScore, if that is at least as high as
-// the score of every due level. The table waits while a snapshot is older than
-// its newest entry, because then some tombstones would stay.
-MaybePlan CompactSkippedTombstones(const PlanSearch& search);
-
-// Returns a free plan that removes tombstones of the table and has a SkipScore
-// of at least `min_score`. It is a division if that is much cheaper.
+// Returns a free plan that removes tombstones of the table, if skipping them
+// has taken at least `min_score` times as long as the plan. It is a division if
+// that is much cheaper.
 MaybePlan PlanForTombstones(const PlanSearch& search, int level,
                             const TablePtr& table, double min_score);
 
-// Picks the second plan of a division, and forgets those that need none.
-MaybePlan FinishDivision(const PlanSearch& search);
-
-// Notes what a successful plan has left in `after` for these rules.
-void NoteSkippedRanges(const CompactionPlan& plan, const Version& after,
-                       RuleState& state);
+// Tells the tables that a successful plan has left in `after` what reads have
+// lost on their predecessors, and where.
+void HandLostTimeOn(const CompactionPlan& plan, const Version& after);
 
 }  // namespace lissom
 

@@ -378,9 +378,9 @@ PickAgain WhenToPickAgain(const Version& version,
   all.again.snapshot = HiddenFrom(version, conditions.snapshots);
   all.Run(/*takes_overwrites=*/false);
   for (int n = 0; n <= kLastLevel; ++n) {
-    for (const auto& table : MayHaveSkips(version, n)) {
-      const TableMetadata& meta = table->meta();
-      if (SkipScore(*table, meta.entries) >= 1) all.AllSee(meta);
+    if (!version.summary(n).slows_reads) continue;
+    for (const auto& table : version.level(n)) {
+      if (table->has_slow_tombstones()) all.AllSee(table->meta());
     }
   }
   return all.again;

@@ -8,6 +8,7 @@
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/hidden_bytes.h"
 #include "db/family/batch_checker.h"
+#include "db/jobs/flush_manager.h"
 #include "util/guarded.h"
 
 namespace lissom {
@@ -207,11 +208,28 @@ void FlushTriggers::FlushRequested() {
 
 void FlushTriggers::OnSlowReads(uint32_t family, uint64_t memtable_id) {
   Quietly([&] {
-    if (memtable_id == 0) return deps_.compactions.NoteShapeSoon(family);
     deps_.state.Schedule(Executor::Priority::kLow, [this, family, memtable_id] {
+      if (memtable_id == 0) return CompactSlowTables(family);
       FlushSkippedTombstones(family, memtable_id);
     });
   });
+}
+
+void FlushTriggers::CompactSlowTables(uint32_t id) {
+  std::shared_ptr<Family> family;  // Destroyed without the lock.
+  MutexLock lock(deps_.mu);
+  family = deps_.families.FindShared(id);
+  if (family == nullptr || deps_.state.closing()) return;
+  // A new View tells short iterators from long ones (view_ages.h). While Resume
+  // runs, the current version may have a table of an active memtable.
+  if (deps_.writes.latched().ok()) family->keyspace().PublishView();
+  {
+    MutexUnlock unlock(deps_.mu);
+    FreeOldViews(deps_.state, family);
+  }
+  if (deps_.state.closing()) return;
+  deps_.compactions.LookAgainAt(id);
+  deps_.compactions.NoteShape();
 }
 
 void FlushTriggers::FlushSkippedTombstones(uint32_t family,

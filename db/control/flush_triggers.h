@@ -61,6 +61,7 @@ class FlushTriggers {
   // The tasks of the functions above.
   void FlushIfIdle();
   void FlushRequested();
+  void CompactSlowTables(uint32_t id);
   void FlushSkippedTombstones(uint32_t family, uint64_t memtable_id);
 
   const FlushTriggersDeps deps_;

@@ -170,6 +170,18 @@ TableFile::~TableFile() {
   source_->open_tables->SubtractMetadata(share_.bytes());
 }
 
+const MergeSpeed& TableFile::merge_speed() const {
+  if (source_ != nullptr) return *source_->merge_speed;
+  static const auto* const unmeasured = new MergeSpeed;
+  return *unmeasured;
+}
+
+ViewAges& TableFile::view_ages() const {
+  if (source_ != nullptr) return *source_->view_ages;
+  static auto* const none = new ViewAges;
+  return *none;
+}
+
 [[gnu::cold]] std::shared_ptr<const TableSource> SourceForFamily(
     const TableSource& source, uint32_t family, std::string name,
     KeyOrder order) {

@@ -12,8 +12,10 @@
 
 #include "absl/status/statusor.h"
 #include "db/data_files/family_dictionaries.h"
+#include "db/data_files/merge_cost.h"
 #include "db/data_files/open_tables.h"
 #include "db/data_files/skip_samples.h"
+#include "db/data_files/view_ages.h"
 #include "lissom/file_system.h"
 #include "table/format/blob_reference.h"
 #include "table/format/internal_key.h"
@@ -181,6 +183,8 @@ struct TableSource {
   // Of this family.
   std::shared_ptr<LazyDictionaries> dictionaries =
       std::make_shared<LazyDictionaries>();
+  std::shared_ptr<MergeSpeed> merge_speed = std::make_shared<MergeSpeed>();
+  std::shared_ptr<ViewAges> view_ages = std::make_shared<ViewAges>();
 };
 
 inline FamilyDictionaries& DictionariesOf(const TableSource& source) {
@@ -203,20 +207,6 @@ absl::StatusOr<std::unique_ptr<TableReader>> OpenTableReader(
 // Did a call fail because descriptors or memory ran out? Closing tables frees
 // both.
 bool LacksResources(const absl::Status& status);
-
-// Returns how many skipped tombstones cost reads about as much time as a
-// compaction that writes `entries` entries. Skipping a tombstone and the entry
-// that it hides takes about a quarter of the time in which a compaction writes
-// an entry. The syncs of a compaction take as long as some ten thousand skips.
-constexpr uint64_t SkipsWorthWriting(uint64_t entries) {
-  return (uint64_t{1} << 15) + 4 * entries;
-}
-
-// Does the same for tables that are merged because of TableFile::lost_time.
-// They have no tombstones that would spare the compaction their bytes.
-constexpr uint64_t TimeOfMerging(uint64_t entries, uint64_t bytes) {
-  return SkipsWorthWriting(entries) + bytes / 8;
-}
 
 // Immutable, except for the reader and the figures that guide compactions. The
 // reader is opened when it is needed, and may be closed to make room for other
@@ -264,38 +254,43 @@ class TableFile {
   absl::StatusOr<TablePin> PinForIterator(
       const TableReadOptions& options) const;
 
-  // How many times iterators have skipped a tombstone of this table. The count
-  // is only in memory. It stays when the table moves to another level.
-  uint64_t skipped_tombstones() const {
-    return skipped_tombstones_.load(std::memory_order_relaxed);
-  }
-  // Adds `count` skipped tombstones. Returns true each time the total reaches
-  // another multiple of SkipsWorthWriting for this table's entries. Then a
-  // compaction may be due.
-  bool AddSkippedTombstones(uint64_t count) const {
-    const uint64_t before =
-        skipped_tombstones_.fetch_add(count, std::memory_order_relaxed);
-    const uint64_t worth = SkipsWorthWriting(metadata_.entries);
-    return before / worth != (before + count) / worth;
-  }
-  SkipSamples& skip_samples() const { return skip_samples_; }
-
-  // The time that reads have lost because this table is an extra sorted run
-  // (db/read/extra_runs.h). Its unit is the time of skipping one tombstone.
+  // The time that reads have lost on this table (db/read/lost_time.h), in units
+  // of kTimeUnit. It is only in memory, and stays when the table moves.
   uint64_t lost_time() const {
     return lost_time_.load(std::memory_order_relaxed);
   }
-  // Has the table cost reads more time than merging its own entries takes?
-  bool slows_reads() const {
-    return lost_time() >= TimeOfMerging(metadata_.entries, metadata_.size);
+  // The part of that time in which iterators have skipped long runs of its
+  // tombstones, as in a queue.
+  uint64_t skipped_tombstones() const {
+    return skipped_tombstones_.load(std::memory_order_relaxed);
   }
-  // Returns true if the table slows reads and the total has grown by about 10%
-  // since the last time. Then a compaction may be due.
+  SkipSamples& skip_samples() const { return skip_samples_; }
+  // Have its tombstones alone cost more time than merging its entries takes?
+  bool has_slow_tombstones() const {
+    return skipped_tombstones() >= TimeOfMerging(metadata_.entries, 0);
+  }
+  // Has the table cost reads more time than merging it takes at least?
+  bool slows_reads() const {
+    return has_slow_tombstones() ||
+           lost_time() >= TimeOfMerging(metadata_.entries, metadata_.size);
+  }
+  // Both return true if the table slows reads, and either did not do so before
+  // or its lost time has grown by about 10% since the last such result. Then a
+  // compaction may be due.
   bool AddLostTime(uint64_t time) const {
+    const bool was_slow = slows_reads();
     const uint64_t before =
         lost_time_.fetch_add(time, std::memory_order_relaxed);
-    return (before ^ (before + time)) > before / 8 && slows_reads();
+    return was_slow ? (before ^ (before + time)) > before / 8 : slows_reads();
   }
+  bool AddSkippedTombstones(uint64_t count) const {
+    const bool was_slow = has_slow_tombstones();
+    skipped_tombstones_.fetch_add(count, std::memory_order_relaxed);
+    return AddLostTime(count) || was_slow != has_slow_tombstones();
+  }
+  // Those of its column family. Tables without a source share empty ones.
+  const MergeSpeed& merge_speed() const;
+  ViewAges& view_ages() const;
 
   // The bytes that the range deletes of this table hide in older tables and in
   // itself (db/compaction/hidden_bytes.h). The estimate is only in memory.

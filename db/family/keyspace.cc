@@ -6,6 +6,17 @@
 #include <utility>
 
 namespace lissom {
+namespace {
+
+uint64_t LastTableOf(const Version& version) {
+  uint64_t last = 0;
+  for (const auto& level : version.summaries()) {
+    if (!level->numbers.empty()) last = std::max(last, level->numbers.back());
+  }
+  return last;
+}
+
+}  // namespace
 
 Keyspace::Keyspace(KeyspaceDeps deps, Ref<const Memtable> memtable)
     : options_(deps.options),
@@ -253,8 +264,14 @@ void Keyspace::Show(VersionSet::Flushed current) {
     if (sealed.last_sequence <= current.sequence) break;
     memtables.push_back(sealed.memtable);
   }
-  reader_.Publish(Ref<const View>(
-      new View(std::move(memtables), std::move(current.version))));
+  // Only the View and its copies own `held`, so it ends with their last reader.
+  const Version& shown = *current.version;
+  const auto held = std::make_shared<std::shared_ptr<const Version>>(
+      std::move(current.version));
+  source().view_ages->Add(held, LastTableOf(shown),
+                          reader_.deps().clock->Monotonic());
+  reader_.Publish(Ref<const View>(new View(
+      std::move(memtables), std::shared_ptr<const Version>(held, &shown))));
 }
 
 }  // namespace lissom

@@ -56,6 +56,8 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
       .wall = deps_.options.clock->Now(),
       .oldest_snapshot = oldest,
       .space = SpaceForCompactions(),
+      .left_by_reads =
+          deps_.space.table_bytes() / 2 + deps_.space.sizes().reserved,
       .snapshots = std::move(snapshots),
       .running = copies_,
       .running_budget = copy_bytes_,
@@ -240,16 +242,9 @@ void CompactionManager::NoteShape() {
   QuietlyLocked([this]() LISSOM_DB_LOCKED { deps_.owner.OnShape(); });
 }
 
-void CompactionManager::NoteShapeUnlessClosing(std::optional<uint32_t> family) {
+void CompactionManager::NoteShapeUnlessClosing() {
   MutexLock lock(deps_.mu);
-  if (deps_.state.closing()) return;
-  if (family.has_value()) agenda_.Add(*family);
-  NoteShape();
-}
-
-void CompactionManager::NoteShapeSoon(uint32_t family) {
-  deps_.state.Schedule(Executor::Priority::kLow,
-                       [this, family] { NoteShapeUnlessClosing(family); });
+  if (!deps_.state.closing()) NoteShape();
 }
 
 // When a snapshot ends, or when tables reach the age of `ttl`, compactions

@@ -130,10 +130,6 @@ class CompactionManager {
   // work is gone may stay behind the compactions of other databases for long.
   bool IsPending() LISSOM_DB_LOCKED;
 
-  // Reads may have made a compaction of the family due: has a task call
-  // NoteShape. The executor may throw an exception.
-  void NoteShapeSoon(uint32_t family);
-
   // TryPoke at the end of another task. If the executor refuses a task, the
   // compaction runs here, because a writer may wait for it.
   void CompactAfterTask() LISSOM_DB_UNLOCKED;
@@ -159,7 +155,7 @@ class CompactionManager {
   bool IsDue() LISSOM_DB_LOCKED;
   void NotePlanEnded() LISSOM_DB_LOCKED;
   void AwaitWhatMakesDue() LISSOM_DB_LOCKED;
-  void NoteShapeUnlessClosing(std::optional<uint32_t> family = std::nullopt);
+  void NoteShapeUnlessClosing();
   void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
 
   // `paused`, here and below, is the compaction that waits on this thread, or

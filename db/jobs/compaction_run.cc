@@ -10,6 +10,7 @@
 #include "db/output/cache_use.h"
 #include "db/read/expiring_job.h"
 #include "util/error.h"
+#include "util/excess.h"
 #include "util/guarded.h"
 #include "util/memory/block_cache.h"
 #include "util/status_macros.h"
@@ -23,7 +24,9 @@ namespace {
 void ForgetFiles(const KeyOrder& order, Version::Level& tables) {
   for (TablePtr& table : tables) {
     const auto copy = std::make_shared<TableFile>(nullptr, table->meta());
-    copy->AddLostTime(table->lost_time());
+    const uint64_t skips = table->skipped_tombstones();
+    copy->AddSkippedTombstones(skips);
+    copy->AddLostTime(Excess(table->lost_time(), skips));
     for (const std::string& key : table->skip_samples().Sorted(order))
       copy->skip_samples().Offer(key);
     table = copy;

@@ -15,10 +15,24 @@
 namespace lissom {
 namespace {
 
-// Frees the replaced Views of a family, and with them its flushed memtable. A
-// read that was suspended may still use one, so a timer tries again.
+absl::StatusOr<FlushResult> FlushMemtables(
+    const FlushManagerDeps& deps, const Keyspace& keyspace,
+    std::vector<Ref<const Memtable>> memtables, const OutputDeps& outputs) {
+  return RunFlush(
+      outputs,
+      {.options = keyspace.CopyOfOptions(),
+       .memtables = std::move(memtables),
+       .snapshots = deps.snapshots.ForJob(),
+       .version = keyspace.version(),
+       .max_range_bytes = kMaxRangeBytes,
+       .syncs_directory = false,
+       .flushed_sequence = deps.versions.flushed(keyspace.family()).sequence});
+}
+
+}  // namespace
+
 void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
-                  absl::Duration delay = absl::Milliseconds(2)) {
+                  absl::Duration delay) {
   Quietly([&] {
     const std::shared_ptr<Family> family = weak.lock();
     if (family == nullptr || family->reader().Reclaim() ||
@@ -31,8 +45,6 @@ void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
     });
   });
 }
-
-}  // namespace
 
 FlushManager::FlushManager(const FlushManagerDeps& deps)
     : deps_(deps),
@@ -301,18 +313,11 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   const auto hurry = [this] {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
-  const ColumnFamilyOptions options = keyspace.CopyOfOptions();
   const auto flush = [&] {
-    return RunFlush(deps_.output.LimitedOutputs(
-                        keyspace.source(), IoContext::Priority::kFlush, hurry),
-                    {.options = options,
-                     .memtables = {sealed.memtable},
-                     .snapshots = deps_.snapshots.ForJob(),
-                     .version = keyspace.version(),
-                     .max_range_bytes = kMaxRangeBytes,
-                     .syncs_directory = false,
-                     .flushed_sequence =
-                         deps_.versions.flushed(keyspace.family()).sequence});
+    return FlushMemtables(
+        deps_, keyspace, {sealed.memtable},
+        deps_.output.LimitedOutputs(keyspace.source(),
+                                    IoContext::Priority::kFlush, hurry));
   };
   absl::StatusOr<FlushResult> result = flush();
   // A file that cannot repeat an append gets reserved space only when it is
@@ -341,18 +346,10 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
   }
   absl::Status status = Guarded([&]() -> absl::Status {
     for (auto& [keyspace, memtables] : all) {
-      const ColumnFamilyOptions options = keyspace->CopyOfOptions();
       LISSOM_ASSIGN_OR_RETURN(
           FlushResult flushed,
-          RunFlush(deps_.output.Outputs(keyspace->source()),
-                   {.options = options,
-                    .memtables = std::move(memtables),
-                    .snapshots = deps_.snapshots.ForJob(),
-                    .version = keyspace->version(),
-                    .max_range_bytes = kMaxRangeBytes,
-                    .syncs_directory = false,
-                    .flushed_sequence =
-                        deps_.versions.flushed(keyspace->family()).sequence}));
+          FlushMemtables(deps_, *keyspace, std::move(memtables),
+                         deps_.output.Outputs(keyspace->source())));
       LISSOM_RETURN_IF_ERROR(deps_.output.AddTables(std::move(flushed), edit));
     }
     return SyncNames(edit);

@@ -43,6 +43,11 @@ using FlushManagerDeps =
            part::Snapshots, part::State, part::Families, part::Cleaner,
            part::Output, part::Compactions>;
 
+// Frees the replaced Views of a family, and with them its flushed memtable. A
+// read that was suspended may still use one, so a timer tries again.
+void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
+                  absl::Duration delay = absl::Milliseconds(2));
+
 class FlushManager {
  public:
   // Requires: nothing was written yet.

@@ -62,10 +62,6 @@ size_t FlushQueue::sealed_bytes() const {
   return bytes;
 }
 
-uint64_t FlushQueue::flushes() const { return flushes_; }
-
-FlushQueue::LogBegin FlushQueue::newest_log() const { return logs_.back(); }
-
 uint64_t FlushQueue::OldestLogAllowed() const {
   // The next log counts, too.
   return logs_.size() < kMaxLogs ? 0

@@ -84,9 +84,9 @@ class FlushQueue {
   }
   size_t sealed_bytes() const LISSOM_DB_LOCKED;
   // Increases with each NoteFlushed and NoteRestart.
-  uint64_t flushes() const LISSOM_DB_LOCKED;
+  uint64_t flushes() const LISSOM_DB_LOCKED { return flushes_; }
 
-  LogBegin newest_log() const LISSOM_DB_LOCKED;
+  LogBegin newest_log() const LISSOM_DB_LOCKED { return logs_.back(); }
   // The next_log of the last seal that waits, or else newest_log().
   LogBegin newest_seal() const LISSOM_DB_LOCKED {
     return empty() ? newest_log() : seals_.back().next_log;

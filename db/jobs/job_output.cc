@@ -50,6 +50,7 @@ OutputDeps JobOutput::Outputs(const TableSource& source) {
           .new_file_number = [this] { return deps_.versions.NewFileNumber(); },
           .new_file_id = [this] { return deps_.versions.NewFileId(); },
           .now = [this] { return deps_.options.clock->Now(); },
+          .cpu_time = [this] { return deps_.options.clock->ThreadCpuTime(); },
           .on_unremoved =
               [this](const std::string& path) {
                 deps_.cleaner.remover().NoteUnremoved(path);

@@ -397,6 +397,25 @@ TableOutput::FinishTables(uint64_t entries,
   return tables;
 }
 
+absl::Duration TableOutput::CpuTime() const {
+  return deps_.cpu_time != nullptr ? deps_.cpu_time() : absl::ZeroDuration();
+}
+
+void TableOutput::NoteSpeed(const OutputCounts& counts,
+                            absl::Duration start) const {
+  // Two kinds of jobs are not typical: those that mostly drop entries, and
+  // flushes that write blobs or compress values which compactions only copy.
+  if (counts.shadowed + counts.obsolete_tombstones > counts.entries_in / 2 ||
+      (options_.priority != IoContext::Priority::kCompaction &&
+       (options_.compression.automatic() || !blob_numbers_.empty()))) {
+    return;
+  }
+  uint64_t bytes = builder_ == nullptr ? 0 : builder_->EstimatedFileSize();
+  for (const TableMetadata& table : tables_) bytes += table.size;
+  deps_.source.merge_speed->Note(options_.compression, counts.entries_in, bytes,
+                                 CpuTime() - start);
+}
+
 // Checks the tables before they can be installed.
 absl::Status TableOutput::Check(uint64_t entries) const {
   const KeyOrder& order = deps_.source.order;
@@ -499,6 +518,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
   InternalIterator& it = input.entries;
   OperandWriter operands(input, output, counts);
   const bool has_rules = input.rules.any();
+  const absl::Duration start = output.CpuTime();
   bool key_has_output = false;
   uint64_t newer_trailer = 0;  // Of the previous version of the key.
   if (input.begin.has_value()) {
@@ -585,6 +605,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
     }
   }
   LISSOM_RETURN_IF_ERROR(it.status());
+  output.NoteSpeed(counts, start);
   return operands.pending() ? operands.End(/*has_older=*/false)
                             : absl::OkStatus();
 }

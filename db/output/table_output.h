@@ -67,6 +67,8 @@ struct OutputDeps {
   std::function<FileId()> new_file_id;
   // The wall clock, for the creation time of tables. Null: it is unknown.
   std::function<absl::Time()> now = nullptr;
+  // Clock::ThreadCpuTime, for source.merge_speed. Null: nothing is measured.
+  std::function<absl::Duration()> cpu_time = nullptr;
   // Called before bytes are appended to a table. Null: there is no limit.
   MayAppend may_append = nullptr;
   // Gets the path of each file that was made in vain and could not be removed.
@@ -212,6 +214,11 @@ class TableOutput {
   bool has_open_table() const { return builder_ != nullptr; }
   // Would a new table begin with this key? Requires: it is a new user key.
   bool IsFullBefore(std::string_view user_key);
+
+  // Returns the CPU time of this thread, or zero if that is unknown.
+  absl::Duration CpuTime() const;
+  // Tells the family's MergeSpeed what the output has cost since `start`.
+  void NoteSpeed(const OutputCounts& counts, absl::Duration start) const;
 
   BlobOutput& blobs() { return blobs_; }
   const KeyOrder& order() const { return deps_.source.order; }

@@ -10,10 +10,9 @@
 #include "db/history/visibility.h"
 #include "db/read/blob_reader.h"
 #include "db/read/entry_run.h"
-#include "db/read/extra_runs.h"
+#include "db/read/lost_time.h"
 #include "db/read/merged_entry.h"
 #include "db/read/range_delete_iterator.h"
-#include "db/read/skipped_tombstones.h"
 #include "db/read/table_options.h"
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
@@ -255,7 +254,8 @@ class DbIterator final : public Iterator {
       timer.emplace(*core_->metrics, Operation::kSeek);
     }
     slow_steps_ = draw >> 32;
-    const bool is_sample = draw < UINT64_MAX / kSeeksPerSample;
+    const bool is_sample =
+        draw < core_->max_seek_draw.load(std::memory_order_relaxed);
     const uint64_t misses = is_sample ? CacheMisses() : 0;
     Guard([&] {
       move();
@@ -266,26 +266,22 @@ class DbIterator final : public Iterator {
 
   [[gnu::noinline]] uint64_t CacheMisses() const {
     const TableCounters* const counters = core_->table_counters;
-    return counters == nullptr ? 0
-                               : counters->misses(TableCounters::Rank::kData);
+    return counters == nullptr
+               ? 0
+               : counters->misses_of_thread(TableCounters::Rank::kData);
   }
 
   [[gnu::noinline]] void SampleSeek(uint64_t misses_before) {
     if (!status_.ok() || !(valid_ || bounds_.lower.has_value())) return;
-    if (ChargeSeek(point_.view->version(), bounds_,
-                   valid_ ? key() : *bounds_.lower,
-                   CacheMisses() - misses_before)) {
-      core_->NoteSlowReads(/*memtable_id=*/0);
-    }
+    ChargeSeek(*core_, point_.view->version(), bounds_,
+               valid_ ? key() : *bounds_.lower, CacheMisses() - misses_before);
   }
 
   [[gnu::noinline]] void SampleSlowStep() {
     if (!inner_.Valid()) return;
-    if (ChargeSlowStep(*point_.view, bounds_,
-                       first_source_ + SourceOfEntry(*merged_),
-                       inner_.key().user_key)) {
-      core_->NoteSlowReads(/*memtable_id=*/0);
-    }
+    ChargeSlowStep(*core_, *point_.view, bounds_,
+                   first_source_ + SourceOfEntry(*merged_),
+                   inner_.key().user_key);
   }
 
   // Gets a new read point.
@@ -394,9 +390,9 @@ class DbIterator final : public Iterator {
 
   [[gnu::noinline]] void TellOfTombstones() {
     if (shows_removed_) return;  // Other iterators may never come to them.
-    CountSkippedTombstones(*core_, *point_.view, bounds_,
-                           first_source_ + SourceOfEntry(*merged_),
-                           inner_.key());
+    ChargeTombstones(*core_, *point_.view, bounds_,
+                     first_source_ + SourceOfEntry(*merged_), inner_.key(),
+                     skipped_);
   }
 
   // Copies the target of a seek to key_. The target may be this iterator's own

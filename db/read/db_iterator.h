@@ -54,21 +54,18 @@ struct IteratorCore {
   std::shared_ptr<Clock> clock;        // May be null if no read has a deadline.
   MetricsRecorder* metrics = nullptr;  // Null: nothing is counted.
   const TableCounters* table_counters = nullptr;  // May be null.
+  // A seek is a sample if its random number is below this. Relaxed.
+  std::atomic<uint64_t> max_seek_draw{UINT64_MAX};
   // Called when an iterator has released its View, because it ends or was
   // refreshed. Files that only this View needed can be deleted then. Not called
   // after the database was closed.
   std::function<void(bool ends)> released;
 
-  // Skipping tombstones and expired values makes scans and seeks slower. So
-  // each iterator counts the tombstones that it skips. It adds them, many at a
-  // time, to the count of their table or, for the newest memtable, to
-  // skipped_in_newest.
-  //
-  // This function is called when reads have lost so much time on tombstones or
-  // on extra runs (extra_runs.h) that a flush or a compaction may be worth its
-  // cost. `memtable_id` is that of the newest memtable if it should be flushed,
-  // and 0 for a compaction. It is called on the thread of a reader, so it must
-  // be quick. Not called after the database was closed.
+  // Called when reads have lost so much time on tombstones or on extra runs
+  // (lost_time.h) that a flush or a compaction may be worth its cost.
+  // `memtable_id` is that of the newest memtable if it should be flushed, and 0
+  // for a compaction. It is called on the thread of a reader, so it must be
+  // quick. Not called after the database was closed.
   std::function<void(uint64_t memtable_id)> reads_are_slow;
   // Null: moves to keys that have merge operands fail.
   std::shared_ptr<const MergeOperator> merge_operator;
@@ -82,7 +79,7 @@ struct IteratorCore {
                         OpenMark::Users users = OpenMark::Users::kProcess)
       : order(std::move(o)), mark(users) {}
 
-  void NoteSlowReads(uint64_t memtable_id) const {
+  void NoteSlowReads(uint64_t memtable_id = 0) const {
     if (reads_are_slow != nullptr && mark.open()) reads_are_slow(memtable_id);
   }
   // Returns why nothing can be read any more. Requires: !mark.open().

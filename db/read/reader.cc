@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/read/blob_reader.h"
-#include "db/read/extra_runs.h"
+#include "db/read/lost_time.h"
 #include "db/read/merged_lookup.h"
 #include "db/read/range_size.h"
 #include "db/read/table_options.h"
@@ -220,10 +220,8 @@ void Reader::Settle(absl::Status& status) const {
                                             std::string_view key,
                                             uint32_t passed) const {
   view.OutsideEpoch([&] {
-    Quietly([&] {  // The lookup has its result even if there is no memory.
-      if (ChargeLookup((*view).version(), key, passed))
-        core_->NoteSlowReads(/*memtable_id=*/0);
-    });
+    // The lookup has its result even if there is no memory.
+    Quietly([&] { ChargeLookup(*core_, (*view).version(), key, passed); });
     return 0;
   });
 }
@@ -522,6 +520,7 @@ void Reader::OnViewReleased(bool iterator_ends) {
   if (iterator_ends && deps_.iterator_count != nullptr) {
     deps_.iterator_count->NoteEnd();
   }
+  if (deps_.source->view_ages->TakeRelease()) core_->NoteSlowReads();
   if (!purge_wanted_.load() || !purge_wanted_.exchange(false)) return;
   if (deps_.delete_obsolete_files) deps_.delete_obsolete_files();
 }

@@ -174,7 +174,7 @@ class Reader {
                         const TableReadOptions& options,
                         const ReadOptions& read,
                         MetricsRecorder::Local& metrics, Use use) const;
-  // Calls ChargeLookup (extra_runs.h). Leaves the epoch.
+  // Calls ChargeLookup (lost_time.h). Leaves the epoch.
   void SampleLookup(ReadView& view, std::string_view key,
                     uint32_t passed) const;
   // Continues a lookup that has found an operand, a put with expiry or a

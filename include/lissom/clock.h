@@ -37,7 +37,14 @@ class LISSOM_EXPORT Clock {
   // used for every interval and deadline.
   virtual absl::Duration Monotonic() = 0;
 
-  // Returns the machine's clock: CLOCK_REALTIME and CLOCK_MONOTONIC.
+  // Returns the CPU time that the calling thread has used. It is used only to
+  // measure what compactions cost, which decides when reads start one. With
+  // this default, a database uses fixed estimates instead, so runs in simulated
+  // time are repeatable.
+  virtual absl::Duration ThreadCpuTime() { return absl::ZeroDuration(); }
+
+  // Returns the machine's clock: CLOCK_REALTIME, CLOCK_MONOTONIC and
+  // CLOCK_THREAD_CPUTIME_ID.
   static std::shared_ptr<Clock> System();
 };
 

@@ -54,6 +54,7 @@ lissom_test(direct_io_test DEPS lissom::db THREADS)
 lissom_test(open_tables_test DEPS lissom::db THREADS)
 lissom_test(multi_get_test DEPS lissom::db)
 lissom_test(slow_reads_test DEPS lissom::db THREADS)
+lissom_test(read_compaction_test DEPS lissom::db)
 lissom_test(read_only_test DEPS lissom::db THREADS)
 lissom_test(released_data_test DEPS lissom::db absl::str_format THREADS TIMEOUT 900)
 target_compile_definitions(engine_released_data_test PRIVATE

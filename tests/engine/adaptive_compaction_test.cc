@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -329,11 +330,21 @@ TEST(AdaptiveCompaction, ALongLevel0CausesFewMoreBlockReads) {
       << "with ten bits per key in all tables, it would be 1%";
 }
 
-TEST(AdaptiveCompaction, SeeksLeaveOneSortedRunAndThenCauseNoMoreWrites) {
+// What stays above the last level would rewrite over ten times its bytes.
+TEST(AdaptiveCompaction, SeeksMergeRunsAndCauseNoWritesInASingleOne) {
   World world(TestSeed());
   world.FillLevel0();
-  for (int i = 0; i < 200 && world.Runs() > 1; ++i) world.Seek(5000);
-  EXPECT_EQ(world.Runs(), 1u);
+  const auto is_merged = [&world] {
+    const Metrics metrics = world.db().GetMetrics();
+    return metrics.levels[0].tables == 0 &&
+           metrics.table_bytes < metrics.levels.back().bytes / 7 * 8;
+  };
+  const uint64_t runs = world.Runs();
+  for (int i = 0; i < 200 && !is_merged(); ++i) world.Seek(5000);
+  EXPECT_TRUE(is_merged());
+  EXPECT_LT(world.Runs(), runs / 2);
+  ASSERT_OK(world.db().CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_EQ(world.Runs(), 1u);
   const uint64_t written = world.Written();
   world.Seek(50'000);
   EXPECT_EQ(world.Written(), written);

@@ -16,9 +16,15 @@ class SystemClock final : public Clock {
     clock_gettime(CLOCK_REALTIME, &t);
     return absl::TimeFromTimespec(t);
   }
-  absl::Duration Monotonic() override {
-    timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
+  absl::Duration Monotonic() override { return Read(CLOCK_MONOTONIC); }
+  absl::Duration ThreadCpuTime() override {
+    return Read(CLOCK_THREAD_CPUTIME_ID);
+  }
+
+ private:
+  static absl::Duration Read(clockid_t clock) {
+    timespec t = {};
+    clock_gettime(clock, &t);
     return absl::DurationFromTimespec(t);
   }
 };

@@ -35,6 +35,7 @@ class Striped {
     const uint32_t slot = ThreadSlot();
     return {stripes_[slot].value, IsExclusive(slot)};
   }
+  const T& own() const { return stripes_[ThreadSlot()].value; }
 
   template <typename Visit>
   void ForEach(Visit visit) const {
@@ -68,6 +69,10 @@ class StripedCounters {
   void Add(size_t counter, uint64_t n = 1) {
     const auto mine = stripes_.mine();
     AddTo(mine.value[counter], n, mine.exclusive);
+  }
+  // What the calling thread and those that share its stripe have added.
+  uint64_t Own(size_t counter) const {
+    return stripes_.own()[counter].load(std::memory_order_relaxed);
   }
   uint64_t Sum(size_t counter) const {
     uint64_t sum = 0;

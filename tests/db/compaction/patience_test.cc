@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "db/compaction/skipped_range.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/rule_world.h"
 #include "tests/support/shape.h"
@@ -267,12 +268,13 @@ TEST_F(PatienceTest, OfManySlowTablesTheSlowestIsMergedFirst) {
   for (const int level : {5, 6}) {
     absl::StrAppend(&shape, "\nL", level, ":");
     for (int i = 1000; i < 1400; ++i) {
+      const char* const size = level == 6 ? "1M" : i == 1300 ? "104K" : "100K";
       absl::StrAppend(&shape, " ", (7 - level) * 1000 + i, "[", i, "a-", i,
-                      "z]:", level == 5 ? "100K" : "1M");
+                      "z]:", size);
     }
   }
   const auto tree = testing::ParseShape(shape);
-  Charge(*tree, 5, TimeOfMerging(10, 100 << 10));
+  Charge(*tree, 5, TimeOfMerging(10, 104 << 10));
   EXPECT_EQ(Pick(tree), "nothing");
   tree->level(5)[300]->AddLostTime(TimeOfMerging(10, kMiB));
   EXPECT_EQ(Pick(tree), "L5 -> L6 (reads)");
@@ -288,7 +290,7 @@ TEST_F(PatienceTest, ARunKeepsItsLostTimeWhenReadsMergeAnotherRunIntoIt) {
   plan.inputs = before->level(0);
   plan.overlapping = before->level(5);
   const auto after = Tree(0, "L5: 3[a-m]:3M 4[n-z]:6M\nL6: 1[a-z]:90M");
-  Patience().NoteCompaction(plan, *after, options);
+  HandLostTimeOn(plan, *after);
   EXPECT_NEAR(static_cast<double>(after->level(5)[0]->lost_time()), 3000, 1);
   EXPECT_NEAR(static_cast<double>(after->level(5)[1]->lost_time()), 6000, 1);
 }

@@ -246,6 +246,7 @@ void StepOverTombstones(const Version& version, Random& random) {
     for (const auto& table : version.level(n)) {
       if (table->meta().tombstones == 0 || !random.OneIn(4)) continue;
       table->AddSkippedTombstones(uint64_t{1} << 20);
+      version.summary(n).slows_reads = true;
     }
   }
 }

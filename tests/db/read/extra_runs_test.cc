@@ -1,9 +1,8 @@
 // Which tables are charged for the time that a seek loses.
-#include "db/read/extra_runs.h"
-
 #include <cstdint>
 #include <vector>
 
+#include "db/read/lost_time.h"
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
@@ -14,7 +13,8 @@ namespace {
 std::vector<uint64_t> LostAfterSeek(uint64_t misses) {
   const auto tree =
       testing::ParseShape("L0: 12[a-z] 11[a-z]\nL5: 2[a-z]:9M\nL6: 1[a-z]:90M");
-  ChargeSeek(*tree, {}, "m", misses);
+  IteratorCore core(tree->order());
+  ChargeSeek(core, *tree, {}, "m", misses);
   std::vector<uint64_t> lost;
   for (const int level : {0, 5, 6}) {
     for (const auto& table : tree->level(level))

@@ -130,13 +130,14 @@ TEST_F(SkippedTombstones, BehindTheEndOfTheirLevelAreNotCounted) {
 
 TEST_F(SkippedTombstones, CallForACompactionWhenItCostsLessThanReads) {
   const auto it = Over(world_.ViewOf(version_), 25);
-  const uint64_t worth = SkipsWorthWriting(kKeys);
+  const uint64_t worth = TimeOfMerging(kKeys, 0);
   for (uint64_t n = kKeys; n < worth; n += kKeys) it->SeekToFirst();
   EXPECT_THAT(told_, IsEmpty());
   it->SeekToFirst();
   EXPECT_THAT(told_, ElementsAre(0));
+  // While the count doubles, they call again after each 12.5% at most.
   for (uint64_t n = 0; n < worth; n += kKeys) it->SeekToFirst();
-  EXPECT_THAT(told_, ElementsAre(0, 0));
+  EXPECT_EQ(told_, std::vector<uint64_t>(9, 0));
 }
 
 TEST_F(SkippedTombstones, OfTheNewestMemtableCallForAFlush) {
