@@ -102,6 +102,18 @@ TEST(Promises, PostponingRejectsNoWriteThatFixedTargetsAccept) {
   });
 }
 
+TEST(Promises, CompactionsForReadsWriteLittleAndLeaveFreeSpace) {
+  ForEachProgram(Scaled(4), [](const RandomProgram::Plan& plan) {
+    const Costs adaptive = CostProgram(plan.seed, true).MostlyRead();
+    const Costs fixed = CostProgram(plan.seed, false).MostlyRead();
+    // Each byte goes down once, together with at most ten old ones. It may be
+    // merged within level 0 before that.
+    EXPECT_LE(adaptive.bytes_compacted,
+              fixed.bytes_compacted + 2 * 11 * adaptive.bytes_put);
+    EXPECT_GE(adaptive.free_share, std::min(fixed.free_share, 0.5));
+  });
+}
+
 class SecretSearchTest : public testing::Test {
  protected:
   SecretSearchTest() {
