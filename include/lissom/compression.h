@@ -90,8 +90,7 @@ class Compression {
 
   // Lets lissom choose the format by running trials on the data. Larger values
   // are *packed*: each is compressed on its own and only once, and compactions
-  // copy it unchanged. Everything else is stored as with Frames(). Releases up
-  // to 0.5.0 cannot open a database while it contains packed values.
+  // copy it unchanged. Everything else is stored as with Frames().
   static constexpr Compression Auto() {
     Compression compression = Frames();
     compression.packs_values_ = true;
@@ -103,7 +102,6 @@ class Compression {
   // They take less space that way, and a Get that misses the cache decompresses
   // only one frame. Other data, small tables, large values and blob files are
   // stored as with Zstd(-1). Each compaction compresses all values again.
-  // Releases up to 0.3.0 cannot open a database that has ever contained frames.
   static constexpr Compression Frames() {
     Compression compression = Zstd(-1);
     compression.automatic_ = true;

@@ -230,9 +230,6 @@ class LISSOM_EXPORT DB final {
   // automatically if it would free a lot of space. SSTables that would lose
   // less than about 25% of their bytes are not rewritten for this purpose. The
   // keys stay on disk for as long as a snapshot needs them.
-  //
-  // Once this function has been used on a database, lissom releases that do not
-  // have it can no longer open that database.
   absl::Status DeleteRange(const WriteOptions& options, std::string_view begin,
                            std::string_view end);
   absl::Status DeleteRange(const WriteOptions& options,
@@ -268,9 +265,7 @@ class LISSOM_EXPORT DB final {
   absl::Status WriteAndClear(const WriteOptions& options, WriteBatch& batch);
   // Puts a value that is treated as deleted once Options::clock reaches
   // `expires_at`. A snapshot evaluates expiry as of the time at which it was
-  // taken. Once expiry has been used in a database, lissom releases that do not
-  // support it can no longer open that database. It returns the same errors as
-  // DB::Write, and one more.
+  // taken. It returns the same errors as DB::Write, and one more.
   // kInvalidArgument: the column family has a merge operator.
   absl::Status PutWithExpiry(const WriteOptions& options, std::string_view key,
                              std::string_view value, absl::Time expires_at);
@@ -292,10 +287,8 @@ class LISSOM_EXPORT DB final {
   // wins; at most 64 files may overlap an earlier one. Every byte is verified
   // before the files are added.
   //
-  // Once this function has been used on a database, lissom releases that do not
-  // have it can no longer open that database. If the call fails with an error
-  // that makes the database reject writes, the files may still appear after a
-  // crash, just as a failed write may.
+  // If the call fails with an error that makes the database reject writes, the
+  // files may still appear after a crash, just as a failed write may.
   // kDataLoss: a file is corrupt or not sorted.
   // kInvalidArgument: a file is missing, was not finished by SstFileWriter, or
   // has a different key order than its column family; a range in

@@ -62,8 +62,8 @@ namespace lissom {
 
 class LISSOM_EXPORT SstFileWriter {
  public:
-  // Creates the file. The only options that it uses are file_system,
-  // comparator, block_size, filter_policy, prefix_extractor and the last
+  // Creates the file. The only options that it uses are file_system, file_mode,
+  // clock, comparator, block_size, filter_policy, prefix_extractor and the last
   // element of compression. The comparator must match the column family that
   // will ingest the file. All values are stored in the file, regardless of
   // min_blob_size.
