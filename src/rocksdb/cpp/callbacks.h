@@ -169,10 +169,12 @@ class CompactionFilter {
     return changed ? Decision::kChangeValue : Decision::kKeep;
   }
   virtual bool IgnoreSnapshots() const { return true; }
-  // The library would not call it, so overriding it must not compile.
+  // The library would not call these, so overriding them must not compile.
   virtual bool FilterMergeOperand(int, const Slice&, const Slice&) const final {
     return false;
   }
+  virtual Decision FilterBlobByKey(int, const Slice&, std::string*,
+                                   std::string*) const = delete;
 };
 
 // Makes a filter for each compaction. Null means that nothing is filtered.

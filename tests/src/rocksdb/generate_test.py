@@ -103,6 +103,12 @@ class GenerateCppTest(unittest.TestCase):
             "FilterMergeOperand":
                 "struct Old : CompactionFilter { bool FilterMergeOperand("
                 "int, const Slice&, const Slice&) const; };",
+            "FilterBlobByKey":
+                "struct Blob : CompactionFilter { Decision FilterBlobByKey("
+                "int, const Slice&, std::string*, std::string*) const; };",
+            "ShouldMerge":
+                "struct Few : MergeOperator { bool ShouldMerge("
+                "const std::vector<Slice>&) const; };",
             "FilterPolicy": "struct Own : FilterPolicy {};",
             "NowMicros":
                 "struct Fake : EnvWrapper { uint64_t NowMicros() override; };"}
