@@ -11,7 +11,7 @@
 // A step ends
 // - after about four tables, so that a crash loses little work;
 // - at the current key, if level 0 needs the thread (compaction_run.h), or if
-// the compaction is cancelled, as by Close;
+//   the compaction is cancelled, as by Close;
 // - at a key that FirstStep has chosen, for the disk space or for a shortcut.
 #ifndef LISSOM_DB_COMPACTION_STEPS_H_
 #define LISSOM_DB_COMPACTION_STEPS_H_

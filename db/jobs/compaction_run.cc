@@ -186,14 +186,22 @@ absl::StatusOr<CompactionResult> CompactionManager::Run::RunAndInstall(
     expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
                                                         : expiring.time());
     LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
+    const auto discard = [&] {
+      result.edit.added.resize(result.outputs);
+      deps_.output.RemoveTables(result.edit);
+    };
+    // The tables of an edit that fails stay until Resume, which needs space.
+    if (!deps_.writes.latched().ok()) {
+      discard();
+      return absl::CancelledError("the database is in the error state");
+    }
     std::optional<SnapshotList::Pause> pause;
     if (keeps_snapshots && counts.filter_removed + counts.filter_changed > 0) {
       pause.emplace(deps_.snapshots, newest);
       if (const SequenceNumber now = deps_.snapshots.Newest();
           now > std::exchange(newest, now)) {
         pause.reset();
-        result.edit.added.resize(result.outputs);
-        deps_.output.RemoveTables(result.edit);
+        discard();
         continue;
       }
     }

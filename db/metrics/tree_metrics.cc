@@ -66,7 +66,7 @@ void SetTreeMetrics(const Version& version, Metrics* metrics) {
     tombstones += summary.tombstones;
     metrics->range_deletes += summary.range_deletes;
     metrics->tables += to.tables;
-    metrics->table_bytes += to.bytes;
+    metrics->table_bytes += to.bytes + summary.compacted_bytes;
   }
   const uint64_t dead = std::min(entries, 2 * tombstones);
   metrics->estimated_keys = entries - dead + metrics->memtable_entries;

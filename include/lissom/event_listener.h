@@ -97,7 +97,8 @@ struct CompactionEvent {
   uint64_t entries_in = 0;             // The entries that were read.
   uint64_t entries_out = 0;            // The entries that were written.
   absl::Duration time = absl::ZeroDuration();  // How long it took.
-  // The result. After an error, the input tables in `start_level` still exist.
+  // The result. A compaction commits in steps, so `outputs` stay even after an
+  // error. DB::GetLiveTables tells which inputs remain.
   absl::Status status = absl::OkStatus();
 
   std::string family = {};  // The name of the column family.

@@ -113,7 +113,7 @@ std::string FamiliesJson(const ManifestState& manifest,
   for (const VersionEdit::NewTable& added : manifest.tables) {
     Tables& its = tables[added.table.family];
     ++its.count;
-    its.bytes += added.table.size;
+    its.bytes += added.table.size + added.table.compacted_bytes;
   }
   Json list = Json::array();
   for (const VersionEdit::Family& family : FamiliesOf(manifest)) {

@@ -24,6 +24,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/repair.h"
+#include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/interrupted_compactions.h"
@@ -400,6 +401,36 @@ TEST_F(Steps, ARepairOfACorruptPartialTableBringsNoKeyBack) {
   EXPECT_TRUE(report->repaired);
   EXPECT_TRUE(report->hurt.empty());
   ExpectModelIn(image, "/db");
+}
+
+TEST_F(Steps, MetricsCountTheWholeFilesOfPartialTables) {
+  db_ = OpenDb(options_);
+  for (uint64_t first = 0; first < 3; ++first) AddTable(first, 3);
+  CompactUntil(keys_ / 2);
+  ASSERT_TRUE(HasPartial());
+  const auto tables = db_->GetLiveTables();
+  ASSERT_OK(tables);
+  uint64_t bytes = 0;
+  for (const LiveTable& table : *tables) bytes += table.bytes;
+  EXPECT_EQ(db_->GetMetrics().table_bytes, bytes);
+}
+
+TEST_F(Steps, AStepLeavesNoTablesAfterTheManifestHasFailed) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(disk_);
+  options_.file_system = files;
+  db_ = OpenDb(options_);
+  for (uint64_t first = 0; first < 3; ++first) AddTable(first, 3);
+  trigger_->at = keys_ / 2;
+  trigger_->action = [&] {
+    files->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
+    EXPECT_FALSE(db_->CreateColumnFamily({}, "fails").ok());
+    files->DisarmAll();
+  };
+  EXPECT_FALSE(db_->CompactRange({}, {}, {}).ok());
+  EXPECT_EQ(std::ranges::count_if(
+                disk_->Files(),
+                [](const std::string& path) { return path.ends_with(".sst"); }),
+            3);
 }
 
 }  // namespace
