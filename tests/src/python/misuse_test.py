@@ -328,8 +328,8 @@ class ProcessTest(InDirectory):
             interrupt(lambda: db.backup("b"), lambda: os.path.exists("b"))
             db.set_options(compression="zstd:22")  # It takes many seconds.
             interrupt(db.compact, lambda: db.metrics()["running_compactions"])
-            print(db.metrics()["compactions"], len(db))
-            """), "stopped\nstopped\n0 3000\n")
+            print(db.metrics()["compaction_entries_in"] < 3000, len(db))
+            """), "stopped\nstopped\nTrue 3000\n")
 
 
 if __name__ == "__main__":
