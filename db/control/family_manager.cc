@@ -101,7 +101,15 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     edit.families.push_back(Describe(*family));
     return InstallFamilies(edit, deps_.families.Adding(family));
   }));
-  Quietly([this] { deps_.families.Reclaim(); });  // The family exists.
+  // The family exists, so nothing may fail any more.
+  Quietly([&] {
+    {
+      // Its first View has a Version of its own, which now only takes memory.
+      MutexLock lock(deps_.mu);
+      family->keyspace().PublishView();
+    }
+    deps_.families.Reclaim();
+  });
   return FamilyAccess::HandleOf(family);
 }
 

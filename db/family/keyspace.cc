@@ -264,14 +264,17 @@ void Keyspace::Show(VersionSet::Flushed current) {
     if (sealed.last_sequence <= current.sequence) break;
     memtables.push_back(sealed.memtable);
   }
-  // Only the View and its copies own `held`, so it ends with their last reader.
-  const Version& shown = *current.version;
-  const auto held = std::make_shared<std::shared_ptr<const Version>>(
-      std::move(current.version));
-  source().view_ages->Add(held, LastTableOf(shown),
-                          reader_.deps().clock->Monotonic());
-  reader_.Publish(Ref<const View>(new View(
-      std::move(memtables), std::shared_ptr<const Version>(held, &shown))));
+  std::shared_ptr<const Version> shown = std::move(current.version);
+  if (const uint64_t last_table = LastTableOf(*shown); last_table != 0) {
+    // Only the View and its copies own `held`, so it ends with their last
+    // reader.
+    const auto held = std::make_shared<std::shared_ptr<const Version>>(shown);
+    source().view_ages->Add(held, last_table,
+                            reader_.deps().clock->Monotonic());
+    shown = std::shared_ptr<const Version>(held, held->get());
+  }
+  reader_.Publish(
+      Ref<const View>(new View(std::move(memtables), std::move(shown))));
 }
 
 }  // namespace lissom
