@@ -109,7 +109,7 @@ TEST(Promises, CompactionsForReadsWriteLittleAndLeaveFreeSpace) {
     // Each byte goes down once, together with at most ten old ones. It may be
     // merged within level 0 before that.
     EXPECT_LE(adaptive.bytes_compacted,
-              fixed.bytes_compacted + 2 * 11 * adaptive.bytes_put);
+              fixed.bytes_compacted + adaptive.bytes_put * 2 * 11);
     EXPECT_GE(adaptive.free_share, std::min(fixed.free_share, 0.5));
   });
 }
