@@ -4,6 +4,7 @@
 #ifndef LISSOM_TESTS_ENGINE_MODEL_READERS_H_
 #define LISSOM_TESTS_ENGINE_MODEL_READERS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -46,7 +47,13 @@ class ReaderSteps {
 
   // Opens the follower first, if there is none for these files and orders.
   void CatchUp() {
-    const Options options = db_.MakeOptions();
+    Options options = db_.MakeOptions();
+    // The follower must keep all tables open, because the writer removes them.
+    // The smallest cache has no room for the dictionaries of packed values.
+    if (db_.packs() && options.block_cache_size.has_value()) {
+      options.block_cache_size =
+          std::max(*options.block_cache_size, size_t{4} << 20);
+    }
     std::vector<bool> orders;
     orders.reserve(kFamilies.size());
     for (size_t f = 0; f < kFamilies.size(); ++f) {
