@@ -16,7 +16,8 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
     if (!has_moved && table.table.trimmed_bytes != 0) rest = &table.table;
   }
   std::vector<File> files;
-  if (gone.empty() && edit.dropped_families.empty()) return files;
+  // A step of a compaction may keep all tables, but not all blob files.
+  if (edit.removed.empty() && edit.dropped_families.empty()) return files;
   const std::set<uint32_t> dropped(edit.dropped_families.begin(),
                                    edit.dropped_families.end());
   for (const auto& [family, tree] : old) {

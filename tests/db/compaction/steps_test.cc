@@ -403,6 +403,28 @@ TEST_F(Steps, ARepairOfACorruptPartialTableBringsNoKeyBack) {
   ExpectModelIn(image, "/db");
 }
 
+TEST_F(Steps, ABlobFileIsRemovedEvenIfNoTableIs) {
+  const auto blob_files = [this] {
+    return std::ranges::count_if(disk_->Files(), [](const std::string& path) {
+      return path.ends_with(".blob");
+    });
+  };
+  options_.min_blob_size = 100;
+  options_.target_file_size_base = size_t{4} << 20;
+  db_ = OpenDb(options_);
+  // One table refers to two blob files, and only its first key to the second.
+  AddTable(0, 1);
+  Put(Key(0), std::string(200, 'b'));
+  ASSERT_OK(db_->Flush());
+  ASSERT_OK(db_->CompactRange({}, {}, {}));
+  ASSERT_EQ(blob_files(), 2);
+  AddTable(0, 2, /*value_bytes=*/50);
+  CompactUntil(10);
+  ASSERT_TRUE(HasPartial());
+  EXPECT_EQ(blob_files(), 1);
+  ExpectModel(*db_);
+}
+
 TEST_F(Steps, MetricsCountTheWholeFilesOfPartialTables) {
   db_ = OpenDb(options_);
   for (uint64_t first = 0; first < 3; ++first) AddTable(first, 3);
