@@ -191,7 +191,9 @@ absl::StatusOr<CompactionResult> CompactionManager::Run::RunAndInstall(
       deps_.output.RemoveTables(result.edit);
     };
     // The tables of an edit that fails stay until Resume, which needs space.
-    if (!deps_.writes.latched().ok()) {
+    // Only a merge has new files: the outputs of a move are live tables.
+    if (!step.is_only_an_edit() && step.kind != CompactionPlan::Kind::kTrim &&
+        !deps_.writes.latched().ok()) {
       discard();
       return absl::CancelledError("the database is in the error state");
     }
