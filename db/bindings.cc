@@ -114,7 +114,6 @@ bool HoldFiles(DB& db) {
   if (hold == nullptr) return false;
   hold->Begin();
   DbImpl& writer = *WriterOf(db);
-  writer.deps().sealer.NoteHold();
   // The program may have flushed already, and copy no WAL. An error that lasts
   // fails the next write.
   if (writer.LogsAreEmpty()) writer.RecordEmptyLogs().IgnoreError();

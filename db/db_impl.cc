@@ -96,8 +96,7 @@ WritePathDeps DbImpl::WriteDeps() {
           .max_wal_bytes = parts_.options.max_total_wal_size,
           // The edit that creates a family names its feature, so the first
           // write to it needs no edit and no sync.
-          .features = parts_.versions->features() | kColumnFamilies,
-          .strict_no_slowdown = parts_.options.strict_no_slowdown};
+          .features = parts_.versions->features() | kColumnFamilies};
 }
 
 DbDeps DbImpl::SharedDeps() {
@@ -107,9 +106,8 @@ DbDeps DbImpl::SharedDeps() {
                 {memtable_memory_, *this}, {metrics_}, {events_},
                 {space_, *parts_.reserve}, {logs_}, {*writes_}, {*snapshots_},
                 {state_, state_.mu()}, {families_}, {locks_},
-                {parts_.hold.get(), parts_.close_saves_unlogged,
-                 parts_.repeats_refused_writes},
-                {cleaner_}, {output_}, {compactions_}, {flushes_}, {sealer_});
+                {parts_.hold.get(), parts_.close_saves_unlogged}, {cleaner_},
+                {output_}, {compactions_}, {flushes_}, {sealer_});
 }
 
 DbImpl::~DbImpl() {

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "db/files/file_hold.h"
 #include "db/jobs/manifest_wait.h"
 #include "db/write/write_throttle.h"
 #include "util/error.h"
@@ -136,26 +135,10 @@ Keyspaces MemtableSealer::LargestKeyspaces() {
 
 // Memtables with unlogged changes are sealed together, so none that stays needs
 // the old start of the log. A feed must find every flushed sequence in the logs
-// that are kept for it. The first record of a reused log may need a sync, for
-// which strict_no_slowdown would refuse its write.
+// that are kept for it.
 bool MemtableSealer::MayReuseLog() const {
   return deps_.writes.logs().is_empty() && deps_.options.keep_wal_bytes == 0 &&
-         (!deps_.options.strict_no_slowdown || deps_.repeats_refused_writes) &&
-         (deps_.hold == nullptr || !deps_.hold->is_held()) &&
          !memtables_.Any(std::not_fn(&FamilyMemtable::has_unlogged));
-}
-
-void MemtableSealer::NoteHold() {
-  WritePath& writes = deps_.writes;
-  // The mutex of the hold publishes this for each seal that has not seen it.
-  const SequenceNumber unlogged =
-      writes.last_unlogged().load(std::memory_order_relaxed);
-  if (unlogged <= writes.log_start().moved_to()) return;
-  const auto fix_start = [&] {
-    return writes.logs().start_may_move() ? writes.EndLog() : absl::OkStatus();
-  };
-  // After an error the log gets no more records.
-  writes.RunIfWritable(fix_start).IgnoreError();
 }
 
 void MemtableSealer::NoteGrowth() {
@@ -246,21 +229,14 @@ bool MemtableSealer::HasUnlogged() {
 
 absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
                                            const WaitLimit& wait_limit) {
-  const auto seal = [&](const WaitLimit& limit) -> absl::Status {
-    try {
-      return TrySealMemtables(sealing, more, limit);
-    } catch (...) {
-      // The log and the memtables may not match any more, so no write may
-      // follow.
-      absl::Status status = StatusOfException();
-      deps_.writes.Latch(status);
-      return status;
-    }
-  };
-  // A seal that reuses its log does not have the next one created.
-  return reused_log_ == deps_.writes.log_number()
-             ? deps_.writes.ForReusedLog(wait_limit, seal)
-             : seal(wait_limit);
+  try {
+    return TrySealMemtables(sealing, more, wait_limit);
+  } catch (...) {
+    // The WAL and the memtables may not match any more, so no write may follow.
+    absl::Status status = StatusOfException();
+    deps_.writes.Latch(status);
+    return status;
+  }
 }
 
 absl::Status MemtableSealer::SealToFreeSpace(const WaitLimit& wait_limit) {
@@ -322,9 +298,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
     last_seal_ = deps_.writes.last_sequence();
   }
   std::unique_ptr<LogWriter> log;
-  if (reuses_log) {
-    reused_log_ = deps_.writes.log_number();
-  } else {
+  if (!reuses_log) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.EndLog());
     LISSOM_ASSIGN_OR_RETURN(log, NextLog(wait_limit));
   }
@@ -379,7 +353,7 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
   for (auto it = sealing.rbegin(); it != sealing.rend(); ++it) {
     memtables_.Forget((*it)->family());
   }
-  if (log == nullptr) return deps_.writes.ReuseLog(std::move(fresh));
+  if (log == nullptr) return memtables_.SwitchTo(std::move(fresh));
   deps_.writes.SwitchTo(std::move(fresh), std::move(log));
 }
 

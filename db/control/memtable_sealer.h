@@ -1,7 +1,7 @@
 // MemtableSealer ends active memtables and begins new ones. Sealing also ends
 // the current log, and starts the flush. So that no writer waits for the next
 // log, a background job creates it while the current one fills. A log without
-// records is reused instead (db/write/log_start.h).
+// records is reused instead (see "Reused WALs" in db/FORMAT.md).
 //
 // If there is no next log, the writer creates it. Under strict_no_slowdown, a
 // writer with `no_slowdown` starts the job instead, and is refused.
@@ -11,8 +11,8 @@
 //
 // Invariants: families with changes that no log has are always sealed together.
 //   No active memtable needs more than FlushQueue::kMaxLogs logs.
-// Threads: all functions but log_job, PrepareLog and NoteHold are for the
-//   leader of the writes, which must not hold the database's mutex.
+// Threads: all functions but log_job and PrepareLog are for the leader of the
+//   writes, which must not hold the database's mutex.
 #ifndef LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 #define LISSOM_DB_CONTROL_MEMTABLE_SEALER_H_
 
@@ -28,10 +28,9 @@
 
 namespace lissom {
 
-using MemtableSealerDeps =
-    DepsOn<part::Owner, part::Options, part::Executor, part::Metrics,
-           part::Logs, part::Writes, part::State, part::Families, part::Binding,
-           part::Flushes>;
+using MemtableSealerDeps = DepsOn<part::Owner, part::Options, part::Executor,
+                                  part::Metrics, part::Logs, part::Writes,
+                                  part::State, part::Families, part::Flushes>;
 
 class MemtableSealer {
  public:
@@ -69,10 +68,6 @@ class MemtableSealer {
   // Creates the log that a seal of this family, or of all, would need. Call it
   // before you lead for that seal, so that writes go on during its syncs.
   absl::Status PrepareLog(const Family* only);
-  // A FileHold has begun. From the return until its end no flush moves the
-  // start of a log, so a log continues each manifest that was copied before it.
-  // May wait like a write.
-  void NoteHold();
   // As WriteOwner::BeginMemtable.
   FamilyMemtable BeginMemtable(uint32_t family);
 
@@ -107,7 +102,6 @@ class MemtableSealer {
   ActiveMemtables& memtables_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;
-  uint64_t reused_log_ = 0;    // The last one that a seal has reused.
   uint64_t followed_log_ = 0;  // The last one whose successor was asked for.
   absl::Status job_failure_ ABSL_GUARDED_BY(db_mutex);  // For PrepareLog.
   BackgroundJob log_job_;

@@ -117,7 +117,6 @@ struct Locks { LockTable& locks; };
 struct Binding {  // As in BindingOptions.
   FileHold* hold = nullptr;  // Null: none was asked for.
   bool close_saves_unlogged = true;
-  bool repeats_refused_writes = false;
 };
 // These are constructed in this order. The constructor of one may use only
 // those before it.

@@ -261,30 +261,20 @@ absl::Status FlushManager::Apply(VersionEdit& edit,
                                  const FlushQueue::LogBegin& needed,
                                  const FlushQueue::LogBegin& next_log,
                                  const std::set<uint32_t>& families) {
-  const auto install = [&](bool moves_start) {
-    edit.min_log_number = needed.number;
-    edit.flushed_sequence = moves_start ? next_log.after : needed.after;
-    if (edit.flushed_sequence != next_log.after) {
-      for (const uint32_t id : families) {
-        edit.flushed_families.push_back({.id = id, .sequence = next_log.after});
-      }
+  edit.min_log_number = needed.number;
+  edit.flushed_sequence =
+      needed.number == next_log.number ? next_log.after : needed.after;
+  if (edit.flushed_sequence != next_log.after) {
+    for (const uint32_t id : families) {
+      edit.flushed_families.push_back({.id = id, .sequence = next_log.after});
     }
-    return deps_.versions.Apply(edit);
-  };
-  // Before Move, because the leader may fix the start with a ManifestClaim.
+  } else if (needed.after < next_log.after) {
+    // The seal has reused its WAL, so no missing WAL would show that this edit
+    // was lost.
+    edit.needs_proof = true;
+  }
   const DbState::Editing editing(deps_.state, StallCause::kManifest);
-  const bool is_reused =
-      needed.number == next_log.number && needed.after < next_log.after;
-  if (!is_reused) return install(/*moves_start=*/false);
-  edit.needs_proof = true;  // No missing log would show that it was lost.
-  const absl::Status status =
-      deps_.writes.log_start().Move(next_log.number, next_log.after, install);
-  // After an earlier failure the edit was not even tried.
-  if (!edit.min_log_number.has_value()) deps_.output.RemoveTables(edit);
-  LISSOM_RETURN_IF_ERROR(status);
-  MutexLock lock(deps_.mu);
-  queue_.NoteMovedStart(*edit.flushed_sequence);
-  return absl::OkStatus();
+  return deps_.versions.Apply(edit);
 }
 
 absl::Status FlushManager::SyncNames(const VersionEdit& edit) {

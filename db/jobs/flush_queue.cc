@@ -47,7 +47,11 @@ void FlushQueue::NoteSeal(const Keyspaces& sealing, const LogBegin& next_log) {
 void FlushQueue::NoteLog(const LogBegin& log) { logs_.push_back(log); }
 
 void FlushQueue::NoteFlushed(SequenceNumber sequence) {
-  while (!IsFlushedThrough(sequence)) seals_.erase(seals_.begin());
+  for (; !IsFlushedThrough(sequence); seals_.erase(seals_.begin())) {
+    // A reused WAL is now needed only for the changes after this seal.
+    const LogBegin& next_log = oldest().next_log;
+    if (next_log.number == logs_.front().number) logs_.front() = next_log;
+  }
   ++flushes_;
 }
 

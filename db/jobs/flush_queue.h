@@ -62,10 +62,6 @@ class FlushQueue {
                 const LogBegin& next_log) LISSOM_DB_LOCKED;
   // They are sealed, and later changes go to this new log.
   void NoteLog(const LogBegin& log) LISSOM_DB_LOCKED;
-  // A flush has moved the start of the log that OldestLogNeeded has returned.
-  void NoteMovedStart(SequenceNumber after) LISSOM_DB_LOCKED {
-    logs_.front().after = after;
-  }
   // The memtables that were sealed at `sequence` or before are flushed.
   void NoteFlushed(SequenceNumber sequence) LISSOM_DB_LOCKED;
   // All changes are in tables, and later ones go to this log.

@@ -158,9 +158,10 @@ class Replay {
 
   // Returns the last sequence before the log, which its first record says;
   // nullopt if it has no record. The header does not say it: it was written
-  // earlier, and has the last sequence of that time.
+  // earlier, and has the last sequence of that time. If the oldest WAL was
+  // reused, the replay goes back to where that WAL begins.
   absl::StatusOr<std::optional<SequenceNumber>> BeginOf(
-      const LogHeader& header) const {
+      const LogHeader& header) {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
                             OpenLog(header.number));
     LogRecord record;
@@ -171,7 +172,12 @@ class Replay {
           PathOf(header.number), 0,
           "a record skips more sequence numbers than precede it");
     }
-    return record.ordinal - record.skipped - 1;
+    const SequenceNumber begin = record.ordinal - record.skipped - 1;
+    if (header.number == input_.manifest.min_log_number &&
+        record.Skips(result_.last_applied)) {
+      result_.last_applied = begin;
+    }
+    return begin;
   }
 
   // Does a log that begins after sequence `begin` continue exactly where the

@@ -503,8 +503,7 @@ class Opener {
             .close_files = FileCloser(),
             .hold = hold_,
             .close_saves_unlogged = binding_.close_saves_unlogged,
-            .holds_events = binding_.holds_events,
-            .repeats_refused_writes = binding_.repeats_refused_writes});
+            .holds_events = binding_.holds_events});
     return absl::OkStatus();
   }
 

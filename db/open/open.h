@@ -47,7 +47,6 @@ struct OpenedDb {
   std::shared_ptr<FileHold> hold = nullptr;  // See BindingOptions.
   bool close_saves_unlogged = true;          // Likewise.
   bool holds_events = false;                 // Likewise.
-  bool repeats_refused_writes = false;       // Likewise.
 };
 
 // Calls `start` as its last step. For the errors see DB::Open. An exception of

@@ -27,9 +27,6 @@ struct BindingOptions {
   std::shared_ptr<FileSystem> spare_files = nullptr;
   // Listeners get no event before bindings::ReleaseEvents or Close.
   bool holds_events = false;
-  // The binding repeats each write that strict_no_slowdown has refused. So logs
-  // may be reused in spite of that option (db/write/log_start.h).
-  bool repeats_refused_writes = false;
   // Off: Open never fails because of the saved settings. The binding lists all
   // column families, and their options alone decide, as in RocksDB.
   bool checks_saved_settings = true;

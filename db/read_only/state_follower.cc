@@ -349,7 +349,10 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogTail& tail) {
     if (cancelled_()) return ClosedError();
     LISSOM_ASSIGN_OR_RETURN(const bool more, tail.Peek(&record));
     if (!more) break;
-    if (record.ordinal != logged_ + record.skipped + 1) {
+    const bool is_first =
+        position_.number == 0 && header.number == manifest_->min_log_number;
+    if (record.ordinal != logged_ + record.skipped + 1 &&
+        !(is_first && record.Skips(logged_))) {
       if (is_torn_ && header.number != position_.number) return false;
       return RecordError(
           tail, absl::StrCat("a record has sequence number ", record.ordinal,

@@ -64,6 +64,12 @@ struct LogRecord {
   // Only for LogWriter: the rest of the payload, if it is not in memory right
   // after the first part. It must live until Write.
   std::string_view payload_end = {};
+
+  // Is `flushed` one of the sequence numbers that the record skips? The first
+  // record of a reused WAL may do that, and still continues the tables.
+  bool Skips(uint64_t flushed) const {
+    return flushed < ordinal && ordinal - flushed <= skipped;
+  }
 };
 
 // The rest of this file is the encoding, which LogWriter and LogReader share.

@@ -35,7 +35,6 @@ WriteLogs::WriteLogs(Executor& executor, const FileLock* lock,
 
 absl::Status WriteLogs::WriteMarker(SequenceNumber first,
                                     std::string_view batch) {
-  LISSOM_RETURN_IF_ERROR(FixStart(first));
   Add(first, batch);
   absl::Status status = log_->Write();
   current_bytes_.store(log_->size(), std::memory_order_release);
@@ -62,32 +61,11 @@ absl::Status WriteLogs::WriteMark(SequenceNumber next) {
 }
 
 absl::Status WriteLogs::End(SequenceNumber next) {
-  LISSOM_RETURN_IF_ERROR(FixStart(next));
   return skipped_ == 0 ? absl::OkStatus() : WriteMarker(next, kEmptyBatch);
-}
-
-absl::Status WriteLogs::FixStart(SequenceNumber next) {
-  if (!is_reused()) return absl::OkStatus();
-  const auto forget_flushed = [&] {
-    skipped_ = std::min(skipped_, next - 1 - start_.moved_to());
-  };
-  const auto write = [&]() -> absl::Status {
-    // The logs must reach as far as the tables of the flush, which cannot sync
-    // the current log. There is no older one.
-    forget_flushed();
-    LISSOM_RETURN_IF_ERROR(End(next));
-    // A task that ran on this thread meanwhile could need the mutex of start_.
-    return Sync(nullptr, /*runs_tasks=*/false);
-  };
-  LISSOM_RETURN_IF_ERROR(
-      start_.Fix(log_->header().number, std::exchange(reused_at_, 0), write));
-  forget_flushed();
-  return absl::OkStatus();
 }
 
 void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
   LISSOM_DCHECK(skipped_ == 0);
-  LISSOM_DCHECK(!is_reused());
   std::shared_ptr<LogWriter> ended = std::move(log);
   MutexLock lock(mu_);
   SwapCurrent(ended);
@@ -110,8 +88,6 @@ void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
 
 void WriteLogs::Restart(std::unique_ptr<LogWriter> log) {
   skipped_ = 0;
-  reused_at_ = 0;
-  start_.Restart();
   // Declared before the lock, so that the logs are closed after it is released.
   std::shared_ptr<LogWriter> replaced = std::move(log);
   std::deque<std::shared_ptr<LogWriter>> closed;
@@ -225,14 +201,13 @@ absl::Status WriteLogs::CloseSynced(uint64_t below) {
   }
 }
 
-absl::Status WriteLogs::Sync(bool* must_lead, bool runs_tasks) {
+absl::Status WriteLogs::Sync(bool* must_lead) {
   MutexLock lock(mu_);
   const auto is_done = [&, written = EndOf(*log_), rounds = rounds_] {
     mu_.AssertHeld();
     return written <= durable_ && rounds_ != rounds;
   };
   while (true) {
-    while (!runs_tasks && is_syncing_) synced_.Wait(mu_);
     AwaitTurn(is_done);
     if (is_done()) return absl::OkStatus();
     if (must_lead != nullptr && !may_overlap_) {

@@ -36,7 +36,6 @@
 #include "db/metrics/metrics_recorder.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_writer.h"
-#include "db/write/log_start.h"
 #include "lissom/executor.h"
 #include "lissom/file_system.h"
 #include "table/format/internal_key.h"
@@ -62,7 +61,6 @@ class WriteLogs {
   }
   // Collects the record of a batch that begins with the sequence `first`. Its
   // bytes are `batch` and then `large_value`, and must live until Write.
-  // Requires: !is_reused().
   void Add(SequenceNumber first, std::string_view batch,
            std::string_view large_value = {}) {
     if (has_new_mark()) [[unlikely]]
@@ -92,16 +90,6 @@ class WriteLogs {
   void SwitchTo(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
   // Has the current log no record, and are all older ones released?
   bool is_empty() const { return bytes() == header_bytes_; }
-  // Takes the place of End and SwitchTo for a seal at the sequence `last`.
-  // Requires: is_empty().
-  void Reuse(SequenceNumber last) { reused_at_ = last; }
-  // Is the current log reused, and its start not fixed yet?
-  bool is_reused() const { return reused_at_ != 0; }
-  // Is a seal that has reused the current log still to be flushed?
-  bool start_may_move() const { return reused_at_ > start_.moved_to(); }
-  // Lets a reused log take records, from the sequence `next` on. If
-  // start_may_move(), this waits for an edit or syncs the log.
-  absl::Status FixStart(SequenceNumber next);
   // Makes `log` the only log. The others are closed without a sync.
   void Restart(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs, trims and closes every log that is not released, oldest first. Calls
@@ -110,14 +98,11 @@ class WriteLogs {
   absl::Status Close(absl::FunctionRef<void(const LogWriter&)> visit)
       ABSL_LOCKS_EXCLUDED(mu_);
 
-  LogStart& start() { return start_; }
   // Makes all written records durable, and then checks that the directory is
   // still in its place. A caller that is not the leader must pass `must_lead`.
   // That is set to true, instead of a sync, if the current file does not allow
-  // appends during a sync. `runs_tasks`: the executor may run tasks on this
-  // thread while it waits for its turn.
-  absl::Status Sync(bool* must_lead = nullptr, bool runs_tasks = true)
-      ABSL_LOCKS_EXCLUDED(mu_);
+  // appends during a sync.
+  absl::Status Sync(bool* must_lead = nullptr) ABSL_LOCKS_EXCLUDED(mu_);
   // Syncs the older logs below `number`, oldest first, and closes their files.
   // Do not call it during Restart or Close.
   absl::Status SyncEnded(uint64_t number) ABSL_LOCKS_EXCLUDED(mu_);
@@ -187,9 +172,7 @@ class WriteLogs {
   uint64_t rounds_ ABSL_GUARDED_BY(mu_) = 0;      // Checks of the directory.
   absl::Status failure_ ABSL_GUARDED_BY(mu_);
 
-  LogStart start_;
   uint64_t header_bytes_ = log_->size();  // It is shared like log_.
-  SequenceNumber reused_at_ = 0;          // For the leader.
 };
 
 [[gnu::always_inline]] inline absl::Status WriteLogs::Write() {

@@ -80,7 +80,6 @@ WritePath::~WritePath() = default;
     const WriteRequest& request) const {
   return memtables_.MayNeedRoom(request) ||
          need_room_.load(std::memory_order_relaxed) ||
-         (logs_.is_reused() && !request.disable_wal) ||
          (logs_over_limit() && logs_are_full()) ||
          (request.features & unnamed_features_) != 0 ||
          request.check != nullptr;
@@ -126,7 +125,6 @@ inline absl::Status WritePath::BeginAppend(uint64_t count) {
 inline void WritePath::AddToLog(const WriteRequest& request) {
   request.first_sequence = last_sequence_ + 1;
   if (!request.disable_wal) {
-    LISSOM_DCHECK(!logs_.is_reused());
     logs_.Add(last_sequence_ + 1, request.batch, request.large_value);
     last_sequence_ += request.count;
     return;
@@ -295,9 +293,6 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
     }
     LISSOM_RETURN_IF_ERROR(status);
   }
-  if (logs_.is_reused() && !request.disable_wal) {
-    LISSOM_RETURN_IF_ERROR(AdmitToReusedLog(request));
-  }
   if (request.check != nullptr) LISSOM_RETURN_IF_ERROR(request.check->Run());
   const Features unnamed = request.features & unnamed_features_;
   if (unnamed == 0) return absl::OkStatus();
@@ -310,19 +305,6 @@ absl::Status WritePath::Admit(const WriteRequest& request) {
   // Other column families may still have a new merge operator.
   unnamed_features_ &= ~unnamed | kNewMergeOperator;
   return absl::OkStatus();
-}
-
-// Every logged write comes here, or follows a logged leader in its group.
-[[gnu::cold]] absl::Status WritePath::AdmitToReusedLog(
-    const WriteRequest& request) {
-  const auto fix = [this]() -> absl::Status {
-    LISSOM_RETURN_IF_ERROR(latched());
-    return Latching([this] { return logs_.FixStart(last_sequence_ + 1); });
-  };
-  if (!logs_.start_may_move()) return fix();
-  return ForReusedLog(request.wait_limit, [&](const WaitLimit& limit) {
-    return deps_.owner.UseManifest(limit, fix);
-  });
 }
 
 absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
@@ -345,14 +327,6 @@ absl::Status WritePath::Stall(StallCause cause, const WaitLimit& wait_limit,
   absl::Status status = Guarded(action);
   manifest_stalls_ = before;
   return status;
-}
-
-[[gnu::cold]] absl::Status WritePath::ForReusedLog(
-    WaitLimit wait_limit,
-    absl::FunctionRef<absl::Status(const WaitLimit&)> action) {
-  wait_limit.deadline = absl::InfiniteDuration();
-  if (deps_.strict_no_slowdown) return action(wait_limit);
-  return WithoutManifestStalls([&] { return action(wait_limit); });
 }
 
 void WritePath::TakeSequence() {
@@ -431,11 +405,6 @@ absl::Status WritePath::EndLog() {
   // First, so that SyncEndedLogs finds the old log when it sees the new number.
   logs_.SwitchTo(std::move(log));
   queue_.NoteLog(log_number());
-  memtables_.SwitchTo(std::move(memtable));
-}
-
-[[gnu::cold]] void WritePath::ReuseLog(Ref<Memtable> memtable) {
-  logs_.Reuse(last_sequence_);
   memtables_.SwitchTo(std::move(memtable));
 }
 

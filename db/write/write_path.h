@@ -55,7 +55,6 @@ struct WritePathDeps {
   uint64_t max_wal_bytes = 0;
   // The features that the manifest names already.
   Features features = 0;
-  bool strict_no_slowdown = false;  // As in Options.
 };
 
 // The padding keeps what writers change out of the cache lines of readers.
@@ -123,9 +122,6 @@ class WritePath final : private GroupCommitter {
   // ReleaseLogsBelow releases it, because a later sync must include it.
   // Requires: EndLog was called.
   void SwitchTo(Ref<Memtable> memtable, std::unique_ptr<LogWriter> log);
-  // Takes the place of EndLog and SwitchTo: the log stays (see LogStart).
-  // Requires: logs().is_empty(), and all memtables with changes were sealed.
-  void ReuseLog(Ref<Memtable> memtable);
   // Makes every acknowledged write durable, oldest log first, and then appends
   // a sync mark. Latches a failure, but returns only that of the sync.
   absl::Status SyncLogs();
@@ -147,17 +143,10 @@ class WritePath final : private GroupCommitter {
   // The leader runs `action`, whose waits for the manifest are no stalls:
   // writes with `no_slowdown` wait, too, as they do during a sync.
   absl::Status WithoutManifestStalls(absl::FunctionRef<absl::Status()> action);
-  // The same, unless strict_no_slowdown is set. It is for waits that only the
-  // reuse of a log has caused. They must refuse no write, so `action` gets
-  // `wait_limit` without its deadline.
-  absl::Status ForReusedLog(
-      WaitLimit wait_limit,
-      absl::FunctionRef<absl::Status(const WaitLimit&)> action);
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);
 
-  LogStart& log_start() { return logs_.start(); }
   // Does what SyncLogs does, for a thread that is not the leader. Writes
   // continue meanwhile if the file allows that. Not during CloseLogs.
   absl::Status SyncWal();
@@ -210,7 +199,6 @@ class WritePath final : private GroupCommitter {
   bool MustWait(const WriteRequest& request) const override;
   // Makes room, runs the check, and names features.
   absl::Status Admit(const WriteRequest& request) override;
-  absl::Status AdmitToReusedLog(const WriteRequest& request);
 
   template <typename Append, typename Insert>
   absl::Status Commit(Append append, Insert insert);

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/cord.h"
-#include "db/bindings.h"
 #include "lissom/status.h"
 
 namespace lissom::python {
@@ -70,9 +69,8 @@ Options WithTexts(const Options& base, PyObject* text, PyObject* families,
 std::shared_ptr<Store> OpenStore(Options options, const std::string& path,
                                  PyObject* no_create) {
   options.strict_no_slowdown = true;  // A small write holds the GIL.
-  auto db = WithoutGil(Fork::kMayHappen, [&] {
-    return bindings::Open(options, path, {.repeats_refused_writes = true});
-  });
+  auto db =
+      WithoutGil(Fork::kMayHappen, [&] { return DB::Open(options, path); });
   const ErrorDetail detail = DetailOf(db.status()).value_or(ErrorDetail());
   if (detail.kind == ErrorKind::kNoDatabase) {
     Raise(WithDetail(

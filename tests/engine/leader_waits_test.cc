@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/executor.h"
@@ -51,8 +50,7 @@ class WatchedPool final : public Executor {
 
 class LeaderWaits : public testing::Test {
  protected:
-  explicit LeaderWaits(bool is_strict = false,
-                       const BindingOptions& binding = {}) {
+  explicit LeaderWaits(bool is_strict = false) {
     Options options;
     options.strict_no_slowdown = is_strict;
     options.create_if_missing = true;
@@ -61,7 +59,7 @@ class LeaderWaits : public testing::Test {
     options.info_log = std::make_shared<NullLogger>();
     options.write_buffer_size = size_t{64} << 10;
     options.max_write_buffer_number = 4;
-    db_ = *bindings::Open(options, "/db", binding);
+    db_ = *DB::Open(options, "/db");
   }
   ~LeaderWaits() override { Release(); }
 
@@ -213,7 +211,7 @@ TEST_F(LeaderWaits, ACheckpointCreatesItsLogWhileWritesGoOn) {
   EXPECT_OK(db_->Put(kBrief, "key", ""));
 }
 
-TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
+TEST_F(LeaderWaits, AConflictDuringTheEditLeavesTheLogReusable) {
   const auto transaction = db_->BeginTransaction(
       {.concurrency = TransactionOptions::Concurrency::kOptimistic});
   ASSERT_OK(transaction->Put("conflict", ""));
@@ -221,7 +219,7 @@ TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
   // Only the check in the write queue can find this write.
   SyncPoints::Set("Transaction:Checked",
                   [&] { EXPECT_OK(db_->Put(kUnlogged, "conflict", "")); });
-  Begin([&] { return transaction->Commit(); }, absl::StatusCode::kAborted);
+  EXPECT_TRUE(IsAborted(transaction->Commit()));
   SyncPoints::ClearAll();
   Release();
   ASSERT_OK(db_->Put(kUnlogged, "later", ""));
@@ -233,14 +231,14 @@ TEST_F(LeaderWaits, AConflictAfterTheEditLeavesTheLogReusable) {
   EXPECT_OK((*reader)->Get("later"));
 }
 
-TEST_F(LeaderWaits, TheFirstRecordOfAReusedLogIsNoStall) {
+TEST_F(LeaderWaits, TheFirstRecordOfAReusedLogDoesNotWaitForTheFlush) {
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
-  Begin([&] { return db_->Put(kWithoutWaiting, "leads", ""); });
-  ASSERT_FALSE(HasFailure());
-  Begin([&] { return db_->Put(kUnlogged, "is queued", ""); });
+  EXPECT_OK(db_->Put(kWithoutWaiting, "logged", ""));
+  EXPECT_OK(db_->Put({.sync = true}, "synced", ""));
+  EXPECT_EQ(Stalls(), 0u);
 }
 
-TEST_F(LeaderWaits, TheEndOfAReusedLogIsNoStall) {
+TEST_F(LeaderWaits, TheEndOfAReusedLogStallsLikeThatOfAnyOther) {
   const std::string full(70 << 10, 'v');
   ASSERT_OK(db_->Put(kUnlogged, "full", full));
   ASSERT_OK(db_->Put(kUnlogged, "seals", ""));
@@ -250,7 +248,8 @@ TEST_F(LeaderWaits, TheEndOfAReusedLogIsNoStall) {
   Hold(IoContext::Kind::kManifest, FileOp::kRead);
   calls_.emplace_back([&] { db_->VerifyChecksums().IgnoreError(); });
   held_.wait();
-  Begin([&] { return db_->Put(kWithoutWaiting, "seals", ""); });
+  Begin([&] { return db_->Put({}, "seals", ""); });
+  ExpectStall(StallCause::kManifest);
 }
 
 class StrictProgram : public LeaderWaits {
@@ -265,21 +264,14 @@ TEST_F(StrictProgram, LogsDuringAFlushOfUnloggedWrites) {
   EXPECT_EQ(files_->count(FileOp::kSync), 0u);
 }
 
-class StrictLeaderWaits : public LeaderWaits {
- protected:
-  StrictLeaderWaits()
-      : LeaderWaits(/*is_strict=*/true, {.repeats_refused_writes = true}) {}
-};
-
-TEST_F(StrictLeaderWaits, TheFirstRecordOfAReusedLogJoinsNoGroup) {
+TEST_F(StrictProgram, TheFirstRecordOfAReusedLogJoinsAGroupWithoutASync) {
   HoldFlush(IoContext::Kind::kTable, kUnlogged);
   files_->ResetCounters();
   bool is_first = true;
   SyncPoints::Set("WritePath:Logged", [&] {
     if (!std::exchange(is_first, false)) return;
     Begin([&] { return db_->Put(kUnlogged, "leads", ""); });
-    Begin([&] { return db_->Put(kHasty, "refused", ""); },
-          absl::StatusCode::kUnavailable);
+    Begin([&] { return db_->Put(kHasty, "logged", ""); });
   });
   EXPECT_OK(db_->Put(kUnlogged, "first", ""));
   calls_.clear();
@@ -287,12 +279,12 @@ TEST_F(StrictLeaderWaits, TheFirstRecordOfAReusedLogJoinsNoGroup) {
   EXPECT_EQ(files_->count(FileOp::kSync, IoContext::Kind::kWal), 0u);
 }
 
-TEST_F(StrictLeaderWaits, OnlyALoggedWriteWaitsForTheEditThatMovesItsLog) {
+TEST_F(StrictProgram, NoWriteWaitsForTheEditOfAFlushThatReusesItsLog) {
   HoldFlush(IoContext::Kind::kManifest, kUnlogged);
   EXPECT_OK(db_->Put(kUnlogged, "full", std::string(70 << 10, 'v')));
   EXPECT_OK(db_->Put(kUnlogged, "seals", ""));
-  Begin([&] { return db_->Put({}, "logged", ""); });
-  ExpectStall(StallCause::kManifest);
+  EXPECT_OK(db_->Put(kHasty, "logged", ""));
+  EXPECT_EQ(Stalls(), 0u);
 }
 
 TEST_F(LeaderWaits, AnIngestionWaitsForTheManifestWhileWritesGoOn) {

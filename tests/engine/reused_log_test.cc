@@ -46,9 +46,7 @@ struct World {
     Options options = OptionsOn(files);
     options.executor = executor;
     change(options);
-    db = *bindings::Open(
-        options, "/db",
-        {.can_hold_files = true, .repeats_refused_writes = true});
+    db = *bindings::Open(options, "/db", {.can_hold_files = true});
     other = *db->CreateColumnFamily(options, "other");
   }
   void RunTasks() const {
@@ -133,12 +131,18 @@ TEST(ReusedLog, NoPutSyncs) {
   }
 }
 
-TEST(ReusedLog, AStrictWriterDoesNotSyncIt) {
-  const World w([](Options& options) { options.strict_no_slowdown = true; });
-  w.FlushUnlogged("a", /*wait=*/false);
-  EXPECT_TRUE(IsUnavailable(w.db->Put({.no_slowdown = true}, "b", "")));
-  w.RunTasks();
-  EXPECT_OK(w.db->Put({.no_slowdown = true}, "b", ""));
+TEST(ReusedLog, ItsFirstRecordNeedsNoSyncBeforeOrAfterTheFlush) {
+  for (const bool is_flushed : {false, true}) {
+    const World w([](Options& options) { options.strict_no_slowdown = true; });
+    w.FlushUnlogged("a", /*wait=*/is_flushed);
+    w.TakeSyncs();
+    EXPECT_OK(w.db->Put({.no_slowdown = true}, "b", ""));
+    EXPECT_EQ(w.TakeSyncs(), 0u);
+    w.RunTasks();
+    ExpectKeys(w.AfterPowerCut(), {"a"});
+    ASSERT_OK(w.db->SyncWal());
+    ExpectKeys(w.AfterPowerCut(), {"a", "b"});
+  }
 }
 
 TEST(ReusedLog, ARequestedFlushIsForOneMemtable) {
@@ -201,7 +205,7 @@ TEST(ReusedLog, AHoldBetweenFlushesCostsNoNewLog) {
   EXPECT_EQ(w.TakeSyncs(), 4u);
 }
 
-TEST(ReusedLog, ItsStartMayMoveAtAnyStepOfAReader) {
+TEST(ReusedLog, AFlushMayReuseItAtAnyStepOfAReader) {
   for (const bool follows : {false, true}) {
     bool has_moved = true;
     for (uint64_t step = 0; std::exchange(has_moved, false); ++step) {
@@ -330,8 +334,8 @@ TEST(ReusedLog, MixedWritesSurvivePowerCutsAndReachAFollower) {
     const size_t begin = w.memory->operation_count();
     const auto follower = *DB::OpenReadOnly(OptionsOn(w.memory), "/db");
     std::vector<Change> changes;
-    // First two flushes move the start of the log, with a conflict between
-    // them. A record overtakes the next.
+    // First two flushes reuse the WAL, with a conflict between them. A record
+    // overtakes the next flush.
     std::vector<uint64_t> draws = {2,  15,        16, 15, 2, 8,
                                    18, round % 2, 12, 12, 12};
     const size_t planned = draws.size();
@@ -398,7 +402,7 @@ TEST(ReusedLog, WritesResumeAfterTheEditOrTheFirstRecordHasFailed) {
     w.files->Arm(
         {.op = FileOp::kSync, .kind = kind, .effect = Fault::Effect::kDone});
     if (kind == IoContext::Kind::kManifest) w.RunTasks();
-    EXPECT_EQ(w.db->Put({}, "refused", "").code(),
+    EXPECT_EQ(w.db->Put({.sync = true}, "refused", "").code(),
               kind == IoContext::Kind::kManifest
                   ? absl::StatusCode::kFailedPrecondition
                   : absl::StatusCode::kInternal);
@@ -427,7 +431,7 @@ TEST(ReusedLog, AFeedGoesOnAfterTheGap) {
   }
 }
 
-TEST(ReusedLog, ItsStartMayPassTheBaseOfThePreparedNextLog) {
+TEST(ReusedLog, ItsFlushesMayPassTheBaseOfThePreparedNextLog) {
   const World w;
   const auto follower = *DB::OpenReadOnly(OptionsOn(w.memory), "/db");
   ASSERT_OK(w.db->Put({}, "full", std::string(1 << 20, 'v')));

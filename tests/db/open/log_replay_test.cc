@@ -597,6 +597,18 @@ TEST_F(LogReplay, PassesWhatTheLogWasNotGiven) {
   EXPECT_FALSE(result.torn);
 }
 
+TEST_F(LogReplay, TheOldestLogMaySkipWhatWasFlushed) {
+  manifest_.min_log_number = 5;
+  AddLog(5, 10, {Skipping(4, 15)});
+  for (SequenceNumber flushed = 9; flushed <= 15; ++flushed) {
+    manifest_.flushed_sequence = flushed;
+    EXPECT_EQ(Replay().ok(), flushed >= 10 && flushed < 15) << flushed;
+  }
+  manifest_.flushed_sequence = 12;
+  manifest_.min_log_number = 4;
+  EXPECT_TRUE(IsDataLoss(Replay().status()));
+}
+
 TEST_F(LogReplay, ALogMayEndWithWhatItWasNotGiven) {
   AddLog(1, 0, {Record(1), Skipping(5, 7, 0)});
   AddLog(2, 6, {Record(7)});
