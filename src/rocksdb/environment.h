@@ -15,7 +15,6 @@ inline constexpr const char* kRemovalVariable =
 inline constexpr const char* kIdleVariable = "LISSOM_ROCKSDB_COMPACT_WHEN_IDLE";
 inline constexpr const char* kAdaptiveVariable =
     "LISSOM_ROCKSDB_ADAPTIVE_COMPACTION";
-inline constexpr const char* kPackVariable = "LISSOM_ROCKSDB_PACK_VALUES";
 inline constexpr const char* kMapWalVariable = "LISSOM_ROCKSDB_MAP_WAL";
 
 // Returns an empty text if the variable is not set.

@@ -42,12 +42,6 @@ std::string LineOf(const std::string& subject,
   std::erase_if(assignments, [](const Assignment& assignment) {
     return assignment.first == "error_if_exists";
   });
-  // Release 0.5.0 refuses a capped prefix, but skips the value of this name.
-  for (auto& [name, value] : assignments) {
-    if (name == "prefix_extractor" && options.prefix_extractor->is_capped) {
-      name = kMayLackPrefixExtractor;
-    }
-  }
   if (options.may_lack_prefix_extractor) {
     assignments.emplace_back(kMayLackPrefixExtractor, "1");
   }
@@ -147,6 +141,7 @@ struct Subjects {
       if (assignment.first == kMayLackPrefixExtractor) {
         options->may_lack_prefix_extractor = true;
         if (assignment.second == "1") continue;
+        // Releases 0.6.0 and 0.7.0 saved a capped prefix under this name.
         assignment.first = "prefix_extractor";
       }
       try {

@@ -92,8 +92,6 @@ std::shared_ptr<const MergeOperator> FindStockOperator(
 
 std::string IdOfStockOperator(const MergeOperator& given) {
   const std::string name(given.Name());
-  // Release 0.5.0 reads only this id.
-  if (name == MergeOperator::UInt64Add()->Name()) return "uint64add";
   // A program may have given one of RocksDB's ids to an operator of its own.
   const auto found = FindStockOperator(name, "");
   return found != nullptr && found->Name() == name ? name : "";

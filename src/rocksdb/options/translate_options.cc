@@ -13,7 +13,6 @@
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/resources/memory.h"
 #include "src/rocksdb/timestamps/version_options.h"
-#include "util/table_generation.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -79,8 +78,7 @@ std::vector<Compression> CompressionOfLevels(const rocksdb_options_t& given,
   // The default means the same, but is no setting that a dump would carry.
   if (levels == std::vector{Compression::Auto()})
     levels = ColumnFamilyOptions().compression;
-  if (IsVariableOn(kPackVariable, /*by_default=*/true)) return levels;
-  return LimitedTo(TableGeneration::kFrames, std::move(levels));
+  return levels;
 }
 
 void TranslateTables(const rocksdb_options_t& given,

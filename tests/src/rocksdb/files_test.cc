@@ -555,19 +555,6 @@ TEST_F(CFiles, DirectIoIsSelectedByItsSetterAndByAnOptionsString) {
   EXPECT_TRUE(is_direct());
 }
 
-TEST_F(CFiles, AVariableTurnsPackedValuesOff) {
-  constexpr const char* kName = "LISSOM_ROCKSDB_PACK_VALUES";
-  for (const char* value : {"", "1", "0"}) {
-    const Variable variable(kName, value);
-    ASSERT_EQ(Open(), "");
-    EXPECT_THAT(db_->db->GetOptions()->compression,
-                ::testing::Each(*value == '0' ? Compression::Frames()
-                                              : Compression::Auto()));
-  }
-  const Variable variable(kName, "later");
-  EXPECT_THAT(Open(), HasSubstr(kName));
-}
-
 TEST_F(CFiles, AVariableLetsOtherUsersReadTheFiles) {
   const auto mode_of = [](const std::filesystem::path& path) {
     return static_cast<int>(std::filesystem::status(path).permissions()) & 0777;

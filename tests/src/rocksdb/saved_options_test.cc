@@ -355,7 +355,7 @@ TEST_F(CSavedOptions, WithACappedPrefixAShortKeyIsItsOwnPrefix) {
             "");
   ASSERT_EQ(OpenWith({"a", "ab", "abc", "ac"}), "");
   ASSERT_EQ(Flush(), "");
-  EXPECT_THAT(ReadFile(file_), HasSubstr("may_lack_prefix_extractor=capped:2"));
+  EXPECT_THAT(ReadFile(file_), HasSubstr("\tprefix_extractor=capped:2"));
   const Loaded loaded(path_);
   ASSERT_EQ(loaded.error, "");
   rocksdb_options_destroy(
