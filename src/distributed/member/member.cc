@@ -21,13 +21,11 @@
 #include "src/distributed/member/own_records.h"
 #include "src/distributed/member/rejoin.h"
 #include "src/distributed/member/single_server_directory.h"
-#include "src/distributed/member/table_format.h"
 #include "src/distributed/net/sockets/numeric_address.h"
 #include "src/distributed/types/request.h"
 #include "util/error.h"
 #include "util/os/posix_file_system.h"
 #include "util/status_macros.h"
-#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -36,8 +34,7 @@ namespace {
 // database, so that a refused start leaves no files behind.
 absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
                                                  bool rejoins) {
-  // See table_format.h.
-  Options db = LimitedTo(TableGeneration::kBlocks, options.db);
+  Options db = options.db;
   db.create_if_missing = false;
   if (db.clock == nullptr) db.clock = options.clock;
   // Members of one process must go on when the disks of others hang.
@@ -232,9 +229,6 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
   node.rack = options_.rack;
   node.data_center = options_.data_center;
   node.sweep_interval = options_.sweep_interval;
-  node.on_map = [this](const cluster::Map& map) {
-    AllowTablesOfLevel(map.level, options_.db, *db_, *options_.log);
-  };
   LISSOM_ASSIGN_OR_RETURN(node_, cluster::Node::Open(std::move(node), *db_));
   watch_.emplace(*node_, *options_.clock);
   return absl::OkStatus();

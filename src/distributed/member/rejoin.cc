@@ -17,7 +17,6 @@
 #include "src/distributed/cluster/store/stored_map.h"
 #include "util/paths.h"
 #include "util/status_macros.h"
-#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -237,8 +236,7 @@ absl::Status SyncParent(FileSystem& files, const std::string& path) {
 absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
                                                  const std::string& directory,
                                                  decltype(&DB::Open) open) {
-  // See table_format.h.
-  Options db = LimitedTo(TableGeneration::kBlocks, options.db);
+  Options db = options.db;
   db.create_if_missing = false;
   db.info_log = nullptr;  // That log belongs to the new directory.
   absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -11,7 +10,6 @@
 #include "lissom/file_system.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
-#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -27,16 +25,6 @@ bool IsOfServer(DB& db) {
       value.starts_with("written by a later version") ||
       (decoder.ReadVarint64(&number) && decoder.rest().empty());
   return is_directory && (db.Get("snumbers").ok() || db.Get("smap").ok());
-}
-
-// Returns the feature level that the server has accepted.
-uint64_t AcceptedLevelOf(DB& db) {
-  constexpr std::string_view kMark = "written by a later version of lissom ";
-  const std::string value = db.Get("sdirectory").value_or("");
-  if (!value.starts_with(kMark)) return 1;
-  uint64_t level = 0;
-  Decoder decoder(std::string_view(value).substr(kMark.size()));
-  return decoder.ReadVarint64(&level) ? level : 1;
 }
 
 // Returns null if the database does not open, or is not that of a server.
@@ -70,20 +58,6 @@ absl::Status CheckRepairIsNeeded(const Options& options,
       "that a crash leaves. The server starts with it as it is, but not after "
       "a repair. If you doubt the disk, start it with --rejoin, or give "
       "--force"));
-}
-
-absl::Status LimitToFeatureLevel(Options& options, const std::string& directory,
-                                 const std::string& compression) {
-  const std::unique_ptr<DB> db = OpenIfOfServer(options, directory);
-  if (db == nullptr) return absl::OkStatus();
-  const uint64_t level = AcceptedLevelOf(*db);
-  if (level < kFeatureLevelWithFrames) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        directory, ": this is the directory of a lissomd, where --compression ",
-        compression, " needs feature level ", kFeatureLevelWithFrames));
-  }
-  options = LimitedTo(GenerationAtFeatureLevel(level), options);
-  return absl::OkStatus();
 }
 
 absl::Status MarkAsRepaired(const Options& options,

@@ -23,12 +23,6 @@ absl::Status PrepareChange(DB& db, const std::string& directory, bool force);
 absl::Status CheckRepairIsNeeded(const Options& options,
                                  const std::string& directory);
 
-// For --compression auto or frames. In the directory of a server, it limits
-// `options` to the tables that the feature level allows. kFailedPrecondition:
-// the server can still go back to release 0.3.0, which has neither of the two.
-absl::Status LimitToFeatureLevel(Options& options, const std::string& directory,
-                                 const std::string& compression);
-
 // Call it after a repair that may have lost or changed keys. In the database of
 // a server, or a part of its backup, it stores a key that says so. Errors:
 // those of DB::Open and DB::Put.

@@ -677,10 +677,6 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToRead() const {
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   LISSOM_RETURN_IF_ERROR(options_damage_);
   Options options = DbOptions();
-  if (compression_ == "auto" || compression_ == "frames") {
-    LISSOM_RETURN_IF_ERROR(
-        LimitToFeatureLevel(options, directory_, *compression_));
-  }
   options.create_if_missing = how.create;
   if (!how.log) options.info_log = std::make_shared<NoLog>();
   options.rate_limiter = how.rate_limiter;

@@ -31,7 +31,6 @@
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/table_generation.h"
 
 namespace lissom::cluster {
 namespace {
@@ -261,7 +260,7 @@ absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
                           CheckTargetIsEmpty(plan, target));
   LISSOM_RETURN_IF_ERROR(CheckLossIsAccepted(plan, target, *counts));
   const Map map = CreateRestoredCluster(plan, target);
-  Options options = LimitedTo(GenerationAtFeatureLevel(map.level), target.db);
+  Options options = target.db;
   options.create_if_missing = true;
   options.error_if_exists = true;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,

@@ -58,6 +58,24 @@ TEST(OwnRecords, NoCompactionFilterSeesThem) {
   }
 }
 
+TEST(OwnRecords, GetNoExpiryFromTheOptions) {
+  for (const bool is_saved : {false, true}) {
+    Directory server("127.0.0.1:0");
+    server.options.partitions = 64;
+    Options& options = server.options.db;
+    options.create_if_missing = true;
+    options.expire_after = absl::Hours(1);
+    options.use_saved_options = is_saved;
+    if (is_saved) {
+      ASSERT_OK(DB::Open(options, "/db"));
+      options.expire_after = absl::ZeroDuration();
+    }
+    ASSERT_NE(server.Open(), nullptr);
+    const std::unique_ptr<DB> db = DB::OpenReadOnly(options, "/db").value();
+    EXPECT_EQ(db->GetExpiry({}, "sdirectory").value(), absl::InfiniteFuture());
+  }
+}
+
 // Writes all records as release 0.4.0 did.
 void WriteWithExpiry(Server& server) {
   server.options.db.expire_after = absl::Hours(1);
