@@ -276,8 +276,8 @@ std::vector<FamilyStall> StallsOf(const DB& db) {
         Keyspace& its = family->keyspace();
         const StallCondition condition = backpressure.TreeCondition(its);
         if (condition != StallCondition::kNormal) {
-          stalls.push_back(
-              {family->name, condition, backpressure.DelayedRate(its)});
+          stalls.push_back({family->name, condition,
+                            backpressure.slowdown().DelayedRate(its)});
         }
         return false;
       });

@@ -153,7 +153,7 @@ absl::Status DbImpl::Close() {
 }
 
 absl::Status DbImpl::SealForCheckpoint(Options* options) {
-  LISSOM_RETURN_IF_ERROR(controller_.SealChanged(nullptr));
+  LISSOM_RETURN_IF_ERROR(backpressure_.SealChanged(nullptr));
   *options = tuner_.OptionsToSave();
   return absl::OkStatus();
 }
@@ -282,9 +282,9 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
   }
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(only.get()));
-  controller_.AwaitRoomToSeal(only.get());
+  backpressure_.AwaitRoomToSeal(only.get());
   LISSOM_RETURN_IF_ERROR(writes_->RunExclusive(
-      [&] { return controller_.SealChanged(only.get()); }));
+      [&] { return backpressure_.SealChanged(only.get()); }));
   if (!options.wait) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(flushes_.WaitForFlush(only.get()));
   if (!HoldsFiles()) return absl::OkStatus();
@@ -302,10 +302,10 @@ absl::Status DbImpl::Flush(const FlushOptions& options,
 
 absl::Status DbImpl::FlushAndReleaseLogs() {
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
-  controller_.AwaitRoomToSeal(nullptr);
+  backpressure_.AwaitRoomToSeal(nullptr);
   LISSOM_RETURN_IF_ERROR(writes_->RunExclusive([this]() -> absl::Status {
     if (writes_->logs().is_empty() || !sealer_.ChangedKeyspaces().empty())
-      return controller_.SealChanged(nullptr);
+      return backpressure_.SealChanged(nullptr);
     // No memtable needs these WALs, for example because its family was dropped.
     LISSOM_RETURN_IF_ERROR(writes_->latched());
     return sealer_.SealMemtables({}, /*more=*/false);
@@ -364,14 +364,14 @@ absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
     families.push_back(family.id());
   }
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
-  controller_.AwaitRoomToSeal(nullptr);
+  backpressure_.AwaitRoomToSeal(nullptr);
   return checkpointer_.Create(path, families);
 }
 
 absl::Status DbImpl::Freeze(FrozenDbUser use) {
   if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
-  controller_.AwaitRoomToSeal(nullptr);
+  backpressure_.AwaitRoomToSeal(nullptr);
   return checkpointer_.Freeze(use);
 }
 
@@ -432,7 +432,7 @@ absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
   if (closed()) return ClosedError();
   triggers_.MeasureRangeDeletes();
   // A requested flush is pending, too. Its task may not have run yet.
-  const absl::Status sealed = controller_.SealRequested();
+  const absl::Status sealed = backpressure_.SealRequested();
   {
     // Postponed compactions begin after the flushes, to take their tables too.
     MutexLock lock(state_.mu());

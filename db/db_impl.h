@@ -4,7 +4,7 @@
 //
 // The life of a change: Submitter checks it, Backpressure admits it, and
 // WritePath writes it to the WAL and to the memtable. When the memtable is
-// full, WriteController has MemtableSealer seal it. FlushManager writes it to a
+// full, Backpressure has MemtableSealer seal it. FlushManager writes it to a
 // table, VersionSet::Apply makes that durable, and a new View shows the table
 // instead of the memtable. CompactionManager then moves the change to deeper
 // levels. As their DbOwner it passes the calls of lower parts on to higher
@@ -28,6 +28,7 @@
 #include "absl/status/statusor.h"
 #include "db/backup/checkpointer.h"
 #include "db/backup/frozen_db.h"
+#include "db/control/backpressure.h"
 #include "db/control/closer.h"
 #include "db/control/error_handler.h"
 #include "db/control/family_manager.h"
@@ -37,7 +38,6 @@
 #include "db/control/metrics_reporter.h"
 #include "db/control/submitter.h"
 #include "db/control/tuner.h"
-#include "db/control/write_controller.h"
 #include "db/core/db_core.h"
 #include "db/core/db_deps.h"
 #include "db/ingest/ingester.h"
@@ -145,7 +145,7 @@ class DbImpl final : public DbCore,
   absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
                         const WriteRequest& request) override {
     family_manager_.SetWriteLimits();
-    return controller_.MakeRoom(seal, wait_limit, &request);
+    return backpressure_.MakeRoom(seal, wait_limit, &request);
   }
   void OnGrowth() override {
     sealer_.NoteGrowth();
@@ -166,7 +166,7 @@ class DbImpl final : public DbCore,
 
   // As in DbOwner.
   bool WritesWaitForSpace() override LISSOM_DB_LOCKED {
-    return backpressure_.space().writes_wait();
+    return backpressure_.writes_wait_for_space();
   }
   void OnShape() override LISSOM_DB_LOCKED {
     backpressure_.NoteShape();
@@ -174,7 +174,7 @@ class DbImpl final : public DbCore,
   }
   void OnSealed() override LISSOM_DB_LOCKED {
     budget_.NoteSealed();
-    backpressure_.NoteFlushes();
+    backpressure_.slowdown().NoteFlushes();
   }
   void OnFamilyDropped() override LISSOM_DB_LOCKED {
     compactions_.NoteShape();
@@ -222,13 +222,12 @@ class DbImpl final : public DbCore,
   Checkpointer checkpointer_{deps_};
   MemtableBudget budget_{deps_};
   Backpressure backpressure_{deps_, budget_};
-  WriteController controller_{deps_, budget_, backpressure_};
-  FlushTriggers triggers_{deps_, controller_};
+  FlushTriggers triggers_{deps_, budget_};
   IdleWatch idle_watch_{deps_};
   ErrorHandler errors_{deps_};
   FamilyManager family_manager_{deps_};
-  Submitter submitter_{deps_, number(), controller_, triggers_};
-  Ingester ingester_{deps_, *this, controller_};
+  Submitter submitter_{deps_, number(), backpressure_, triggers_};
+  Ingester ingester_{deps_, *this, backpressure_};
   Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
   MetricsReporter reporter_{deps_, backpressure_, submitter_, *batch_bytes()};
   Closer closer_{deps_, tuner_.file()};

@@ -46,7 +46,7 @@ LevelTargets ComputeLevelTargets(const Version& version,
 
 // With this many tables, level 0 is compacted before all other levels, so that
 // writes never reach the stop trigger. Slowing the writes down then leaves time
-// for the other levels (backpressure.h).
+// for the other levels (slowdown.h).
 int UrgentLevel0Tables(const ColumnFamilyOptions& options);
 
 struct DueLevel {

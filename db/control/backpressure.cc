@@ -5,6 +5,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/container/inlined_vector.h"
+#include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -14,252 +15,615 @@
 namespace lissom {
 namespace {
 
-using ShareList = absl::InlinedVector<Backpressure::Share, 4>;
+using FamilyShares = absl::InlinedVector<FamilyShare, 4>;
 
 // Returns the share of each column family that the valid request changes.
-ShareList SharesOf(const WriteRequest& request) {
+// Unless `notes_puts` is true, puts count as deletes.
+FamilyShares SharesOf(const WriteRequest& request, bool notes_puts) {
   constexpr size_t kEntryBytes = 32;  // About what a memtable adds to each.
-  if ((request.features & kColumnFamilies) == 0) {
-    return {{.bytes = request.memtable_bytes() + request.count * kEntryBytes}};
-  }
   if (!request.large_value.empty()) {
-    return {{KeyBeforeValue(request.batch).family, request.bytes()}};
+    return {
+        {KeyBeforeValue(request.batch).family, request.bytes(), notes_puts}};
   }
-  ShareList shares;
-  absl::StatusOr<BatchReader> reader = BatchReader::Open(request.batch);
-  for (BatchEntry entry; reader.ok() && reader->Next(&entry).value_or(false);) {
-    if (entry.kind == EntryKind::kLogData) continue;
-    auto place = std::ranges::lower_bound(shares, entry.family, {},
-                                          &Backpressure::Share::family);
-    if (place == shares.end() || place->family != entry.family) {
-      place = shares.insert(place, {.family = entry.family});
+  FamilyShares shares;
+  AnyEntry(request.batch, [&](const BatchEntry& entry) {
+    if (entry.kind == EntryKind::kLogData) return false;
+    auto share = std::ranges::lower_bound(shares, entry.family, {},
+                                          &FamilyShare::family);
+    if (share == shares.end() || share->family != entry.family) {
+      share = shares.insert(share, {.family = entry.family});
     }
-    place->bytes += entry.key.size() + entry.value.size() + kEntryBytes;
-  }
+    share->bytes += entry.key.size() + entry.value.size() + kEntryBytes;
+    share->has_put |= notes_puts && (entry.kind == EntryKind::kPut ||
+                                     entry.kind == EntryKind::kMerge ||
+                                     entry.kind == EntryKind::kPutWithExpiry);
+    return false;
+  });
+  if (shares.empty()) return {{.bytes = request.bytes()}};
+  if (shares.size() == 1) shares[0].bytes += request.range_tree_bytes;
   return shares;
+}
+
+absl::Status Level0Error(const absl::Status& cause) {
+  const ErrorKind kind = DetailOf(cause).value_or(ErrorDetail{}).kind;
+  return WithDetail(
+      absl::ResourceExhaustedError(
+          absl::StrCat("level 0 has reached level0_stop_writes_trigger, and "
+                       "its tables cannot be compacted. Deletes are accepted. "
+                       "Puts fail until this error clears: ",
+                       PlainText(cause))),
+      {.kind = kind == ErrorKind::kNoSpace ? kind : ErrorKind::kStalled,
+       .stall_cause = StallCause::kLevel0Files});
 }
 
 }  // namespace
 
-absl::Status Backpressure::Admit(const WriteOptions& options,
-                                 const WriteBatch& batch,
-                                 const WriteRequest& request,
-                                 DiskAllowance::PendingPut* pending) {
-  const WaitLimit& wait_limit = request.wait_limit;
-  if (MustCheckSpace(request)) {
-    LISSOM_RETURN_IF_ERROR(space_.AdmitWrite(
-        options.frees_space ? nullptr : &batch, request.bytes(), wait_limit,
-        level0_is_full(), pending));
+// Why a write cannot continue, and the work that would change that.
+struct Backpressure::Obstacle {
+  enum class Work {
+    kJobs,     // Flushes, compactions or file removals that run or are due.
+    kFlush,    // A flush that the write has to start.
+    kAttempt,  // A flush, and the removal of expired values and kept WALs.
+    kNone,     // Nothing would help, so the write fails with `error`.
+  };
+
+  StallCause cause = StallCause::kMemtables;
+  // The column family that is the cause. Null: it is not a single one.
+  const Keyspace* keyspace = nullptr;
+  Work work = Work::kJobs;
+  // The write must look again at this time, even if no job has ended.
+  absl::Duration until = absl::InfiniteDuration();
+  // If the job is the retry of a compaction: CompactionScheduler::failures.
+  uint64_t failures = 0;
+  absl::Status error = absl::OkStatus();
+};
+
+// What could free space at one moment.
+struct Backpressure::SpaceWork {
+  bool jobs_run = false;  // Or they are due.
+  bool may_flush = false;
+  bool has_kept_wals = false;  // For change feeds.
+  bool compaction_lacked_space = false;
+  uint64_t deletions = 0;  // As in FileCleaner. Each job increases it.
+};
+
+// What a write needs, and what has happened since it began to wait.
+struct Backpressure::Write {
+  WaitLimit wait_limit = {};
+  FamilyShares shares = {};
+  uint64_t bytes_under_limit = 0;  // Of max_space_bytes.
+  // Null, unless the disk has yet to be found to have space for this.
+  const DiskAllowance::Write* disk = nullptr;
+  absl::Duration gives_up_at = absl::InfiniteDuration();  // Only for space.
+  // Null, unless this is the leader. It needs room to seal these memtables, and
+  // perhaps memory for a write.
+  const Keyspaces* sealing = nullptr;
+  bool needs_memory = false;
+
+  Obstacle obstacle = {};       // The last one.
+  DiskAllowance::Fit fit = {};  // The last measurement of the disk.
+  SpaceWork before_fit = {};    // The state just before that measurement.
+  int attempts = 0;             // To free space. Other writes may reset it.
+  bool is_stopped = false;      // It has slept since the cause last changed.
+  bool waits_for_space = false;
+  bool is_overdue = false;  // `gives_up_at` has passed.
+};
+
+// --- Why a write must wait --------------------------------------------------
+
+std::optional<Backpressure::Obstacle> Backpressure::FirstObstacle(
+    const Write& write) {
+  if (const Keyspaces* const sealing = write.sealing) {
+    const size_t large = sealing->empty() ? write.wait_limit.large_bytes : 0;
+    if ((write.needs_memory && budget_.FlushesHoldTooMuch(large)) ||
+        (!sealing->empty() && !budget_.MaySeal(*sealing))) {
+      return Obstacle{StallCause::kMemtables,
+                      sealing->size() == 1 ? sealing->front() : nullptr};
+    }
   }
-  const bool low_pri = options.low_pri && !options.no_slowdown;
-  if (!deps_.state.throttle().active() && !low_pri) return absl::OkStatus();
-  const ShareList shares = SharesOf(request);
-  MutexLock lock(deps_.mu);
-  LISSOM_RETURN_IF_ERROR(
-      Await(wait_limit, [&]() LISSOM_DB_LOCKED { return StopOf(shares); }));
-  return Delay(shares, low_pri, wait_limit);
-}
-
-absl::Status Backpressure::AwaitRoom(const WriteRequest& request) {
-  const ShareList shares = SharesOf(request);
-  MutexLock lock(deps_.mu);
-  return Await(request.wait_limit,
-               [&]() LISSOM_DB_LOCKED { return StopOf(shares); });
-}
-
-absl::Status Backpressure::AwaitRoom(Keyspace& keyspace) {
-  MutexLock lock(deps_.mu);
-  return Await({}, [&]() LISSOM_DB_LOCKED { return TreeStop(keyspace); });
-}
-
-bool Backpressure::IsStopped(const WriteRequest& request) {
-  const ShareList shares = SharesOf(request);
-  MutexLock lock(deps_.mu);
-  return StopOf(shares).has_value();
-}
-
-bool Backpressure::WaitsForCompactions(Keyspace& keyspace) {
-  if (keyspace.compactions().running() > 0) return true;
-  FamilyThrottle& throttle = keyspace.throttle();
-  if (throttle.answered_at != shapes_) {
-    throttle.waits_for_compactions = deps_.compactions.WritesWaitFor(
-        keyspace, deps_.compactions.CurrentConditions());
-    throttle.answered_at = shapes_;
-  }
-  return throttle.waits_for_compactions;
-}
-
-std::optional<Backpressure::Stall> Backpressure::TreeStop(Keyspace& keyspace) {
-  const std::optional<StallCause> limit =
-      keyspace.LimitReached(*keyspace.version());
-  if (!limit.has_value()) return std::nullopt;
-  keyspace.throttle().answered_at = 0;  // An old answer could cause a hang.
-  if (!WaitsForCompactions(keyspace)) return std::nullopt;
-  return Stall{.cause = *limit, .keyspace = &keyspace};
-}
-
-StallCondition Backpressure::TreeCondition(Keyspace& keyspace) {
-  if (TreeStop(keyspace).has_value()) return StallCondition::kStopped;
-  const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
-  return std::max(its.level0, its.pending) >= WriteThrottle::kMinPressure &&
-                 WaitsForCompactions(keyspace)
-             ? StallCondition::kDelayed
-             : StallCondition::kNormal;
-}
-
-std::optional<Backpressure::Stall> Backpressure::StopOf(Shares shares) {
-  for (const Share& share : shares) {
+  if (auto obstacle = LackOfSpace(write)) return obstacle;
+  for (const FamilyShare& share : write.shares) {
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
     if (keyspace == nullptr) continue;  // The queue will reject the write.
-    if (keyspace->active_is_full() && !budget_.MaySeal({keyspace})) {
-      return Stall{.keyspace = keyspace};
+    if (share.has_put) {
+      if (auto obstacle = FailedLevel0(write, *keyspace)) return obstacle;
     }
-    if (auto stall = TreeStop(*keyspace)) return stall;
+    if (share.bytes != 0 && keyspace->active_is_full() &&
+        !budget_.MaySeal({keyspace})) {
+      return Obstacle{StallCause::kMemtables, keyspace};
+    }
+    if (auto obstacle = Backlog(*keyspace)) return obstacle;
   }
   return std::nullopt;
 }
 
-absl::Status Backpressure::Await(
-    const WaitLimit& wait_limit,
-    absl::FunctionRef<std::optional<Stall>()> obstacle) {
-  // One obstacle may follow another, as a full level 0 follows a flush.
-  for (std::optional<Stall> stall = obstacle(); stall.has_value();) {
-    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    const StallCause cause = stall->cause;
-    if (wait_limit.no_slowdown) return StalledError(cause);
-    const absl::Duration start = deps_.options.clock->Monotonic();
-    deps_.flushes.PokeWithCompactions();
-    if (stopped_writes_++ == 0) NoteCondition(StallCondition::kStopped, *stall);
-    const absl::Cleanup end = [&]() LISSOM_DB_LOCKED {
-      if (--stopped_writes_ == 0) NoteCondition(StallCondition::kNormal, {});
-    };
-    const bool in_time =
-        deps_.state.AwaitUntil(wait_limit.deadline, [&]() LISSOM_DB_LOCKED {
-          stall = deps_.state.closing() || !deps_.writes.latched().ok()
-                      ? std::nullopt
-                      : obstacle();
-          return !stall.has_value() || stall->cause != cause;
-        });
-    CountStall(cause, start);
-    if (deps_.state.closing()) return ClosedError();
-    if (!in_time) return StallTimeoutError(cause);
+// The write waits while jobs may free space. Then it makes attempts to free
+// space itself, and at last it fails. Under max_space_bytes it first flushes as
+// long as there is something to flush, because that usually is enough.
+std::optional<Backpressure::Obstacle> Backpressure::LackOfSpace(
+    const Write& write) {
+  // Other writes may take the space that an attempt has freed.
+  constexpr int kMaxAttempts = 4;
+  const bool on_disk = write.disk != nullptr;
+  if (!on_disk && (write.bytes_under_limit == 0 ||
+                   !deps_.space.IsOverLimit(write.bytes_under_limit))) {
+    return std::nullopt;
   }
-  return absl::OkStatus();
-}
-
-std::optional<Backpressure::Rate> Backpressure::RateOf(Keyspace& keyspace,
-                                                       bool low_pri,
-                                                       absl::Duration now,
-                                                       bool no_slowdown) {
-  const auto real = [](auto number) { return static_cast<double>(number); };
-  const MemtableBudget::Room memory = budget_.RoomOf(keyspace);
-  const std::shared_ptr<const Version> version = keyspace.version();
-  const Keyspace::Pressure pressure = keyspace.PressureOf(*version, low_pri);
-  const bool is_behind = std::max(pressure.level0, pressure.pending) > 0;
-  if (memory.pressure() <= 0 && !is_behind) return std::nullopt;
-  FamilyThrottle& throttle = keyspace.throttle();
-  const double table =
-      real(throttle.table_bytes != 0 ? throttle.table_bytes
-                                     : keyspace.write_buffer_size());
-  std::optional<Rate> lowest;
-  const auto limit = [&](StallCause cause, double its, double room,
-                         const DebtTimer& timer) {
-    if (!(its >= WriteThrottle::kMinPressure)) return;
-    // Without a lower bound, a delay would be longer than a stop.
-    room = std::max(room, table / 100) / (low_pri ? 4 : 1);
-    const double rate = room / absl::ToDoubleSeconds(timer.Horizon(now));
-    if (!lowest.has_value() || rate < lowest->bytes_per_second)
-      lowest = {cause, rate};
-  };
-  limit(StallCause::kMemtables, memory.pressure(), real(memory.bytes),
-        flushes_);
-  if (!is_behind || !WaitsForCompactions(keyspace)) return lowest;
-  const ColumnFamilyOptions& options = keyspace.current_options();
-  const double level0 = real(version->level(0).size());
-  // The memtables will become tables of level 0 whatever the rate is.
-  double room = table * (options.level0_stop_writes_trigger - level0 -
-                         real(keyspace.sealed().size())) -
-                real(keyspace.active_bytes());
-  // Deeper levels are being compacted. Level 0 fills at a third of the rate at
-  // which it is emptied, which leaves them more than half of the time.
-  if (!throttle.level0.is_due())
-    room = std::min(room, std::max(level0, 1.0) * table / 2);
-  if (!no_slowdown || !pressure.is_catching_up)
-    limit(StallCause::kLevel0Files, pressure.level0, room, throttle.level0);
-  limit(StallCause::kPendingCompaction, pressure.pending,
-        (1 - pressure.pending) * 2 *
-            options.level0_file_num_compaction_trigger * table,
-        throttle.level0);
-  return lowest;
-}
-
-// No job frees space at a rate that could be measured. At the pressures 0.1,
-// 0.5 and 0.9, this allows 576, 64 and 7 MiB per second.
-std::optional<Backpressure::Rate> Backpressure::RateNearSpaceLimit() const {
-  const double pressure =
-      std::min(deps_.state.throttle().pressure(StallCause::kSpaceLimit), 0.99);
-  if (pressure == 0) return std::nullopt;
-  return Rate{StallCause::kSpaceLimit, (64 << 20) * (1 - pressure) / pressure};
-}
-
-uint64_t Backpressure::DelayedRate(Keyspace& keyspace) {
-  if (!deps_.state.throttle().active()) return 0;
-  double lowest = 0;
-  for (const std::optional<Rate>& rate :
-       {RateOf(keyspace, /*low_pri=*/false, deps_.metrics.Now()),
-        RateNearSpaceLimit()}) {
-    if (rate.has_value() && (lowest == 0 || rate->bytes_per_second < lowest))
-      lowest = rate->bytes_per_second;
-  }
-  return lowest > 0 ? static_cast<uint64_t>(std::clamp(lowest, 1.0, 1e18)) : 0;
-}
-
-absl::Status Backpressure::Delay(Shares shares, bool low_pri,
-                                 const WaitLimit& wait_limit) {
-  const absl::Duration now = deps_.options.clock->Monotonic();
-  absl::Duration wait;
-  StallCause cause = StallCause::kSpaceLimit;
-  std::optional<uint32_t> slowest;  // The column family; nullopt: the space.
-  const auto charge = [&](Pacer& pacer, size_t bytes, const Rate& rate) {
-    const absl::Duration its = pacer.Admit(now, bytes, rate.bytes_per_second);
-    if (its <= wait) return false;
-    wait = its;
-    cause = rate.cause;
-    return true;
-  };
-  if (const std::optional<Rate> rate = RateNearSpaceLimit()) {
-    for (const Share& share : shares) charge(space_pacer_, share.bytes, *rate);
-  }
-  for (const Share& share : shares) {
-    Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
-    const std::optional<Rate> rate =
-        keyspace == nullptr
-            ? std::nullopt
-            : RateOf(*keyspace, low_pri, now, wait_limit.no_slowdown);
-    if (!rate.has_value()) continue;
-    // Near max_space_bytes, deletes must not be rejected, as they free space.
-    if (wait_limit.no_slowdown &&
-        deps_.state.throttle().cause() != StallCause::kSpaceLimit) {
-      LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-      return StalledError(rate->cause);
+  const SpaceWork can = on_disk ? write.before_fit : CurrentSpaceWork();
+  const bool may_repeat = can.may_flush || can.has_kept_wals ||
+                          (can.compaction_lacked_space && write.fit.step_fits);
+  // Puts give way to a large ingestion, so it must not wait without hope.
+  const bool has_hope =
+      !write.is_overdue && !(on_disk && write.disk->is_ingestion &&
+                             write.fit.lacking > deps_.space.UsedBytes());
+  Obstacle obstacle{.cause = StallCause::kSpaceLimit};
+  if (has_hope && can.jobs_run) {
+    obstacle.until = write.gives_up_at;
+    if (on_disk) {  // Other programs may free space, too.
+      obstacle.until = std::min(
+          obstacle.until, deps_.options.clock->Monotonic() + absl::Seconds(1));
     }
-    FamilyThrottle& throttle = keyspace->throttle();
-    if (charge(low_pri ? throttle.low_pri_pacer : throttle.pacer, share.bytes,
-               *rate))
-      slowest = share.family;
+  } else if (has_hope && !on_disk && can.may_flush) {
+    obstacle.work = Obstacle::Work::kFlush;
+  } else if (has_hope && (write.fit.fits_alone ||
+                          write.attempts < (may_repeat ? kMaxAttempts : 1))) {
+    obstacle.work = Obstacle::Work::kAttempt;
+  } else {
+    obstacle.work = Obstacle::Work::kNone;
+    obstacle.error =
+        on_disk ? allowance_.FullDiskError(*write.disk, write.fit.lacking)
+                : allowance_.LimitError(write.bytes_under_limit);
   }
-  // The other half of a timeout is for the queue.
-  wait = std::min(wait, (wait_limit.deadline - now) / 2);
-  if (wait <= absl::ZeroDuration() || wait_limit.no_slowdown)
-    return absl::OkStatus();
-  deps_.state.PauseUntil(now + wait, [&]() LISSOM_DB_LOCKED {
+  return obstacle;
+}
+
+Backpressure::SpaceWork Backpressure::CurrentSpaceWork() {
+  const auto has_changes = [](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+    return !keyspace.active_is_empty();
+  };
+  SpaceWork can{.deletions = deps_.cleaner.deletions()};
+  can.jobs_run =
+      !deps_.flushes.job().idle() || !deps_.compactions.job().idle() ||
+      deps_.compactions.Compacting() || deps_.cleaner.will_try_again();
+  if (can.jobs_run) return can;  // The rest matters only afterwards.
+  can.may_flush =
+      deps_.writes.wal_bytes() >= MemtableSealer::kMinLogBytesToFree ||
+      deps_.families.AnyKeyspace(has_changes);
+  can.has_kept_wals = deps_.logs.kept().bytes() > 0;
+  can.compaction_lacked_space =
+      absl::IsResourceExhausted(deps_.compactions.LastError());
+  return can;
+}
+
+// Without this obstacle, level 0 would grow without a limit while no compaction
+// is due. A put waits for one retry, if that comes soon and may succeed.
+std::optional<Backpressure::Obstacle> Backpressure::FailedLevel0(
+    const Write& write, Keyspace& keyspace) {
+  constexpr absl::Duration kMaxWait = absl::Seconds(2);
+  const CompactionScheduler& compactions = keyspace.compactions();
+  const absl::Status& failure = compactions.error();
+  if (failure.ok() || !keyspace.Level0IsFull(*keyspace.version()))
+    return std::nullopt;
+  Obstacle obstacle{.cause = StallCause::kLevel0Files,
+                    .keyspace = &keyspace,
+                    .failures = compactions.failures()};
+  // Has the retry failed for which the write has waited?
+  const Obstacle& last = write.obstacle;
+  bool gives_up = last.keyspace == &keyspace && last.failures != 0 &&
+                  last.failures != obstacle.failures;
+  const auto conditions = deps_.compactions.CurrentConditions();
+  if (!deps_.compactions.Compacting(keyspace, conditions)) {
+    obstacle.until = compactions.RetryAt().value_or(conditions.now);
+    // Corrupt tables prevent the compaction. Soon newer ones are merged
+    // instead.
+    if (obstacle.until <= conditions.now) return std::nullopt;
+    gives_up = gives_up || absl::IsResourceExhausted(failure) ||
+               obstacle.until > conditions.now + kMaxWait;
+  }
+  if (gives_up) {
+    obstacle.work = Obstacle::Work::kNone;
+    obstacle.error = Level0Error(failure);
+  }
+  return obstacle;
+}
+
+// Level 0 or the pending compaction bytes have reached their limit, and a
+// compaction runs or is due.
+std::optional<Backpressure::Obstacle> Backpressure::Backlog(
+    Keyspace& keyspace) {
+  const std::optional<StallCause> limit =
+      keyspace.LimitReached(*keyspace.version());
+  if (!limit.has_value()) return std::nullopt;
+  keyspace.throttle().answered_at = 0;  // A cached answer could cause a hang.
+  if (!slowdown_.WaitsForCompactions(keyspace)) return std::nullopt;
+  return Obstacle{*limit, &keyspace};
+}
+
+// --- How it waits -----------------------------------------------------------
+
+absl::Status Backpressure::Await(Write write) {
+  const absl::Cleanup end = [&]() LISSOM_DB_LOCKED {
+    EndStop(write);
+    SetWaitsForSpace(write, false);
+  };
+  while (true) {
+    if (write.disk != nullptr) MeasureDisk(write);
+    std::optional<Obstacle> obstacle = FirstObstacle(write);
+    if (!obstacle.has_value()) return absl::OkStatus();
+    if (deps_.state.closing()) return ClosedError();
+    LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+    if (obstacle->work == Obstacle::Work::kNone) return obstacle->error;
+    // This makes more compactions due, which may change the obstacle.
+    if (SetWaitsForSpace(write, obstacle->cause == StallCause::kSpaceLimit))
+      continue;
+    if (obstacle->cause != write.obstacle.cause) EndStop(write);
+    write.obstacle = *std::move(obstacle);
+    absl::Status status = write.obstacle.work == Obstacle::Work::kJobs
+                              ? AwaitJobs(write)
+                              : FreeSpace(write);
+    if (write.waits_for_space &&
+        (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status))) {
+      gave_up_at_ = deps_.cleaner.deletions();
+    }
+    LISSOM_RETURN_IF_ERROR(status);
+    write.is_overdue = deps_.options.clock->Monotonic() >= write.gives_up_at;
+  }
+}
+
+// Sleeps until the obstacle may have changed. This is the write stall that the
+// listeners and the metrics see.
+absl::Status Backpressure::AwaitJobs(Write& write) {
+  const Obstacle& obstacle = write.obstacle;
+  const WaitLimit& wait_limit = write.wait_limit;
+  // Even if this write does not wait, because its next try should succeed.
+  deps_.flushes.PokeWithCompactions();
+  if (wait_limit.no_slowdown) return StalledError(obstacle.cause);
+  const absl::Duration start = deps_.options.clock->Monotonic();
+  if (start >= wait_limit.deadline) return StallTimeoutError(obstacle.cause);
+  const auto has_changed = [&]() LISSOM_DB_LOCKED {
     if (deps_.state.closing() || !deps_.writes.latched().ok()) return true;
-    if (!slowest.has_value()) return !RateNearSpaceLimit().has_value();
-    Keyspace* const keyspace = deps_.families.KeyspaceOf(*slowest);
-    return keyspace == nullptr || !RateOf(*keyspace, low_pri, now).has_value();
-  });
-  CountStall(cause, now);
+    if (write.disk != nullptr) {  // It cannot be measured under the mutex.
+      const SpaceWork can = CurrentSpaceWork();
+      return !can.jobs_run || can.deletions != write.before_fit.deletions;
+    }
+    const std::optional<Obstacle> now = FirstObstacle(write);
+    return !now.has_value() || now->cause != obstacle.cause ||
+           now->work != obstacle.work || now->until != obstacle.until ||
+           now->failures != obstacle.failures;
+  };
+  if (write.sealing != nullptr) deps_.writes.queue().NoteStall(obstacle.cause);
+  if (!std::exchange(write.is_stopped, true) && stopped_writes_++ == 0)
+    NoteCondition(StallCondition::kStopped, obstacle);
+  deps_.state.AwaitUntil(std::min(wait_limit.deadline, obstacle.until),
+                         has_changed);
+  CountStall(obstacle.cause, start);
+  return deps_.state.closing() ? ClosedError() : absl::OkStatus();
+}
+
+void Backpressure::EndStop(Write& write) {
+  if (!std::exchange(write.is_stopped, false)) return;
+  if (write.sealing != nullptr) deps_.writes.queue().EndStall();
+  if (--stopped_writes_ == 0) NoteCondition(StallCondition::kNormal, {});
+}
+
+// A flush frees space because entries may need less of it in a table than in
+// the WAL, and because deletes free space when they are compacted. While puts
+// are rejected, no memtable becomes full, so nothing else would start it.
+absl::Status Backpressure::FreeSpace(Write& write) {
+  const bool is_attempt = write.obstacle.work == Obstacle::Work::kAttempt;
+  if (is_attempt && !write.fit.fits_alone) ++write.attempts;
+  const bool flushes =
+      deps_.flushes.queue().empty() && (!is_attempt || write.disk != nullptr);
+  absl::Status status;
+  {
+    MutexUnlock unlock(deps_.mu);
+    FileRemover& remover = deps_.cleaner.remover();
+    if (is_attempt &&
+        (remover.RemoveKeptLogs() || remover.unremoved_bytes() > 0))
+      deps_.cleaner.DeleteObsoleteFiles();
+    if (flushes) {
+      status = deps_.writes.RunIfWritable(
+          [&] { return deps_.sealer.SealToFreeSpace(write.wait_limit); },
+          write.wait_limit);
+    }
+  }
+  // If the seal has failed, the write gets the error of the error state.
+  if (!status.ok() && deps_.writes.latched().ok()) return status;
+  // Another thread may have removed files, and not counted the space yet.
+  deps_.cleaner.CountSpace();
+  if (is_attempt && write.attempts == 1)
+    deps_.compactions.IncludeExpiredValues();
+  if (write.before_fit.compaction_lacked_space && write.fit.step_fits)
+    deps_.compactions.NoteSpace();
   return absl::OkStatus();
+}
+
+// Clears `write.disk` if the write fits.
+void Backpressure::MeasureDisk(Write& write) {
+  // Puts whose sizes differ by less compete as equals.
+  constexpr uint64_t kSameSizeBytes = uint64_t{64} << 10;
+  const DiskAllowance::Write& disk = *write.disk;
+  const auto is_larger = [&](const Write* other) {
+    return other->disk != nullptr &&
+           other->disk->size() > disk.size() + kSameSizeBytes;
+  };
+  // The jobs come first: if one ends afterwards, the space that it has freed is
+  // measured, or the write does not sleep.
+  if (!space_waiters_.empty()) {
+    write.before_fit = CurrentSpaceWork();
+    // An attempt would have to wait for the leader.
+    write.before_fit.jobs_run |=
+        write.wait_limit.no_slowdown && deps_.writes.queue().stopped();
+  }
+  // Small puts give way, or they would take all space from a large write.
+  if (write.before_fit.jobs_run && disk.has_put && !disk.is_ingestion &&
+      !write.is_overdue && deps_.space.disk_is_tight() &&
+      std::ranges::any_of(space_waiters_, is_larger)) {
+    write.fit = {.lacking = 1};
+    return;
+  }
+  {
+    MutexUnlock unlock(deps_.mu);
+    write.fit = allowance_.Measure(disk);
+  }
+  if (write.fit.lacking != 0) return;
+  // Attempts to free space still succeed, so writes that are no larger than
+  // this put begin to count theirs again.
+  for (Write* const other : space_waiters_) {
+    if (disk.has_put && other->disk != nullptr && !is_larger(other))
+      other->attempts = 0;
+  }
+  write.disk = nullptr;
+  write.fit = {};
+}
+
+// While a write waits, compactions run even if they free only little space.
+bool Backpressure::SetWaitsForSpace(Write& write, bool waits) {
+  if (write.waits_for_space == waits) return false;
+  if (waits) {
+    space_waiters_.push_back(&write);
+    deps_.compactions.AddWaiter();
+  } else {
+    std::erase(space_waiters_, &write);
+    deps_.compactions.RemoveWaiter();
+  }
+  write.waits_for_space = waits;
+  return true;
+}
+
+// --- Before the write queue -------------------------------------------------
+
+absl::Status Backpressure::Admit(const WriteOptions& options,
+                                 const WriteRequest& request,
+                                 DiskAllowance::PendingPut* pending) {
+  const WaitLimit& wait_limit = request.wait_limit;
+  const uint64_t bytes = request.bytes();
+  const bool low_pri = options.low_pri && !options.no_slowdown;
+  const auto is_throttled = [&] {
+    return low_pri || deps_.state.throttle().active();
+  };
+  // Deletes also need a reserve, because they make the WALs longer.
+  const bool fits =
+      allowance_.Take(bytes) && deps_.reserve.held() >= ReserveWith(bytes);
+  if (fits && !is_throttled() && !level0_is_full() &&
+      !deps_.space.IsOverLimit(bytes)) {
+    return absl::OkStatus();
+  }
+  const FamilyShares shares = SharesOf(request, !options.frees_space);
+  const bool has_put = std::ranges::any_of(shares, &FamilyShare::has_put);
+  const DiskAllowance::Write disk = {
+      .bytes = bytes, .has_put = has_put, .pending = pending};
+  if (!has_put) {
+    if (!fits) LISSOM_RETURN_IF_ERROR(AdmitDeletes(disk, wait_limit));
+    if (!is_throttled()) return absl::OkStatus();
+  }
+  MutexLock lock(deps_.mu);
+  LISSOM_RETURN_IF_ERROR(Await({.wait_limit = wait_limit,
+                                .shares = shares,
+                                .bytes_under_limit = has_put ? bytes : 0,
+                                .disk = has_put && !fits ? &disk : nullptr}));
+  // In the error state, the queue rejects the write.
+  if (!is_throttled() || !deps_.writes.latched().ok()) return absl::OkStatus();
+  const absl::Duration now = deps_.options.clock->Monotonic();
+  LISSOM_ASSIGN_OR_RETURN(
+      const Slowdown::Delay delay,
+      slowdown_.Charge(shares, low_pri, wait_limit.no_slowdown, now));
+  // The other half of a timeout is for the queue.
+  const absl::Duration time =
+      std::min(delay.time, (wait_limit.deadline - now) / 2);
+  if (time <= absl::ZeroDuration() || wait_limit.no_slowdown)
+    return absl::OkStatus();
+  deps_.state.PauseUntil(now + time, [&]() LISSOM_DB_LOCKED {
+    return deps_.state.closing() || !deps_.writes.latched().ok() ||
+           slowdown_.IsOver(delay, low_pri, now);
+  });
+  CountStall(delay.cause, now);
+  return absl::OkStatus();
+}
+
+// Deletes wait like puts before they fill the disk, but only briefly. They fail
+// only if they would take what the next Open needs.
+absl::Status Backpressure::AdmitDeletes(DiskAllowance::Write deletes,
+                                        const WaitLimit& wait_limit) {
+  // The compactions may take long, and this delete may be the cure.
+  constexpr absl::Duration kMaxWait = absl::Seconds(1);
+  if ((!deps_.space.disk_is_tight() &&
+       deps_.reserve.Hold(ReserveWith(deletes.bytes))) ||
+      allowance_.TakeForDeletes(deletes.bytes)) {
+    return absl::OkStatus();
+  }
+  // The rest of its time is for the queue.
+  const absl::Duration now = deps_.options.clock->Monotonic();
+  WaitLimit short_wait = wait_limit;
+  short_wait.deadline =
+      now + std::min((wait_limit.deadline - now) / 2, kMaxWait);
+  const auto await = [&](const WaitLimit& limit) {
+    MutexLock lock(deps_.mu);
+    return Await({.wait_limit = limit, .disk = &deletes});
+  };
+  const absl::Status status = Guarded([&] { return await(short_wait); });
+  if (status.ok()) return absl::OkStatus();
+  deletes.is_last_resort = true;
+  LISSOM_RETURN_IF_ERROR(await(wait_limit));
+  if (!absl::IsResourceExhausted(status)) allowance_.AllowFewDeletes();
+  return absl::OkStatus();
+}
+
+absl::Status Backpressure::AwaitRoom(const WriteRequest& request) {
+  Write write{request.wait_limit, SharesOf(request, /*notes_puts=*/false)};
+  MutexLock lock(deps_.mu);
+  return Await(std::move(write));
+}
+
+absl::Status Backpressure::AdmitTables(uint64_t bytes,
+                                       const Keyspaces& keyspaces) {
+  const uint64_t limit = deps_.space.limit();
+  if (limit != 0 && bytes > limit) LISSOM_RETURN_IF_ERROR(CheckLimit(bytes));
+  const DiskAllowance::Write any_put;  // AdmitCopies is for the files.
+  Write write{
+      .bytes_under_limit = bytes,
+      .disk = bytes != 0 ? &any_put : nullptr,
+      .gives_up_at = deps_.options.clock->Monotonic() + kMaxIngestionWait};
+  for (const Keyspace* const keyspace : keyspaces) {
+    write.shares.push_back(
+        {.family = keyspace->family(), .has_put = bytes != 0});
+  }
+  MutexLock lock(deps_.mu);
+  return Await(std::move(write));
+}
+
+absl::Status Backpressure::AdmitCopies(uint64_t bytes,
+                                       absl::Duration gives_up_at) {
+  const DiskAllowance::Write copies = {.table_bytes = bytes,
+                                       .is_ingestion = true};
+  MutexLock lock(deps_.mu);
+  return Await({.disk = &copies, .gives_up_at = gives_up_at});
+}
+
+absl::Status Backpressure::CheckLimit(uint64_t bytes) {
+  if (!deps_.space.IsOverLimit(bytes)) return absl::OkStatus();
+  MutexLock lock(deps_.mu);
+  return allowance_.LimitError(bytes);
+}
+
+// --- As the leader of the write queue ---------------------------------------
+
+absl::Status Backpressure::MakeRoom(bool seal, const WaitLimit& wait_limit,
+                                    const WriteRequest* request) {
+  Keyspaces full = deps_.sealer.FullKeyspaces(seal);
+  // The writes to a family whose full memtable cannot be sealed now wait
+  // outside the queue. A large batch keeps its place, because there smaller
+  // writes would always take the room that it waits for.
+  if (wait_limit.large_bytes == 0 && !full.empty()) {
+    MutexLock lock(deps_.mu);
+    const auto is_stopped = [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
+      return keyspace->active_is_full() && !budget_.MaySeal({keyspace});
+    };
+    if (std::erase_if(full, is_stopped) != 0) {
+      deps_.state.throttle().Set(StallCause::kMemtables, 1);
+      deps_.writes
+          .NeedRoom();  // So the next leader looks at its families, too.
+      if (request != nullptr &&
+          FirstObstacle({.shares = SharesOf(*request, /*notes_puts=*/false)})) {
+        return SentBackError();
+      }
+    }
+  }
+  deps_.sealer.AddOverdue(budget_.TakeSealLargest(), &full);
+  // A large batch would have to wait until these are flushed.
+  if (full.empty() && wait_limit.large_bytes == 0)
+    full = budget_.RequestedKeyspaces();
+  LISSOM_RETURN_IF_ERROR(WaitAndSeal(full, wait_limit));
+  // The memtable that was just sealed may be large, too.
+  return wait_limit.large_bytes == 0 || full.empty()
+             ? absl::OkStatus()
+             : WaitAndSeal(/*sealing=*/{}, wait_limit);
+}
+
+void Backpressure::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
+  const auto exceeds_share = [this] {
+    MutexLock lock(deps_.mu);
+    return budget_.ExceedsEqualShare();
+  };
+  const auto flush = [&]() -> absl::Status {
+    deps_.writes.memtable()->CountMemory();
+    budget_.NoteGrowth();
+    while (exceeds_share()) {
+      const Keyspaces largest = deps_.sealer.LargestKeyspaces();
+      if (largest.empty()) break;
+      budget_.TakeSealLargest();  // The next leader need not repeat this seal.
+      LISSOM_RETURN_IF_ERROR(WaitAndSeal(largest, wait_limit));
+      LISSOM_RETURN_IF_ERROR(WaitAndSeal(/*sealing=*/{}, wait_limit));
+    }
+    return absl::OkStatus();
+  };
+  // The write has succeeded. An error that lasts fails the next one.
+  Quietly([&] { deps_.writes.RunExclusive(flush, wait_limit).IgnoreError(); });
+}
+
+absl::Status Backpressure::WaitAndSeal(const Keyspaces& sealing,
+                                       const WaitLimit& wait_limit,
+                                       bool needs_memory, bool more) {
+  {
+    MutexLock lock(deps_.mu);
+    if (deps_.state.closing()) return ClosedError();
+    LISSOM_RETURN_IF_ERROR(Await({.wait_limit = wait_limit,
+                                  .sealing = &sealing,
+                                  .needs_memory = needs_memory}));
+  }
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  if (sealing.empty()) return absl::OkStatus();
+  return deps_.sealer.SealMemtables(sealing, more, wait_limit);
+}
+
+absl::Status Backpressure::Seal(const Keyspaces& changed, bool more) {
+  if (changed.empty()) return absl::OkStatus();
+  return WaitAndSeal(changed, {}, /*needs_memory=*/false, more);
+}
+
+absl::Status Backpressure::SealChanged(const Family* only) {
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  return Seal(deps_.sealer.ChangedKeyspaces(only));
+}
+
+absl::Status Backpressure::SealRequested() {
+  const auto requested = [this] {
+    MutexLock lock(deps_.mu);
+    return deps_.flushes.queue().Requested();
+  };
+  if (requested().empty()) return absl::OkStatus();
+  return deps_.writes.RunIfWritable(
+      [&] { return Seal(requested(), /*more=*/true); });
+}
+
+void Backpressure::AwaitRoomToSeal(const Family* only) {
+  MutexLock lock(deps_.mu);
+  const FlushQueue& queue = deps_.flushes.queue();
+  const uint64_t enough = queue.flushes() + queue.seals().size();
+  const auto has_room = [&]() LISSOM_DB_LOCKED {
+    bool may_seal = true;
+    queue.ForEachWithMemtables([&](const Keyspace& keyspace) LISSOM_DB_LOCKED {
+      if (only != nullptr && &keyspace != &only->keyspace()) return;
+      may_seal = may_seal && (keyspace.active_is_empty() || keyspace.MaySeal());
+    });
+    // Writers may take the room each time, so later seals do not count.
+    return may_seal || queue.flushes() >= enough || deps_.state.closing() ||
+           !deps_.writes.latched().ok();
+  };
+  if (has_room()) return;
+  deps_.flushes.PokeWithCompactions();
+  deps_.state.Await(has_room);
+}
+
+// --- What others see of stalls ----------------------------------------------
+
+StallCondition Backpressure::TreeCondition(Keyspace& keyspace) {
+  if (Backlog(keyspace).has_value()) return StallCondition::kStopped;
+  const Keyspace::Pressure its = keyspace.PressureOf(*keyspace.version());
+  return std::max(its.level0, its.pending) >= WriteThrottle::kMinPressure &&
+                 slowdown_.WaitsForCompactions(keyspace)
+             ? StallCondition::kDelayed
+             : StallCondition::kNormal;
 }
 
 // The time counts once, however many threads wait.
@@ -270,16 +634,7 @@ void Backpressure::CountStall(StallCause cause, absl::Duration start) {
   counted_until_ = now;
 }
 
-void Backpressure::NoteFlushes() {
-  const FlushQueue& queue = deps_.flushes.queue();
-  if (queue.empty() && !flushes_.is_due()) return;
-  flushes_.Note(deps_.metrics.Now(), queue.seals().size(), !queue.empty());
-}
-
-// Only those trees count whose compactions writes wait for.
 void Backpressure::NoteShape() {
-  ++shapes_;
-  NoteFlushes();
   bool is_full = false;
   deps_.compactions.VisitStrained(
       Strain::kStopsWrites, [&](const auto& family) LISSOM_DB_LOCKED {
@@ -289,30 +644,8 @@ void Backpressure::NoteShape() {
       });
   level0_is_full_.store(is_full, std::memory_order_relaxed);
   budget_.NoteShape();
-  Keyspace::Pressure highest;
-  const Keyspace* strained = nullptr;
-  const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
-    Keyspace& keyspace = family->keyspace();
-    const std::shared_ptr<const Version> version = keyspace.version();
-    Keyspace::Pressure its = keyspace.PressureOf(*version);
-    if (const auto limit = keyspace.LimitReached(*version)) {
-      double& at_limit =
-          limit == StallCause::kLevel0Files ? its.level0 : its.pending;
-      at_limit = std::max(at_limit, 1.0);
-    }
-    if (std::max(its.level0, its.pending) <=
-            std::max(highest.level0, highest.pending) ||
-        !WaitsForCompactions(keyspace)) {
-      return false;
-    }
-    highest = its;
-    strained = &keyspace;
-    return true;  // The most strained family comes first.
-  };
-  deps_.compactions.VisitStrained(Strain::kSlowsWrites, slows);
-  WriteThrottle& throttle = deps_.state.throttle();
-  throttle.Set(StallCause::kLevel0Files, highest.level0);
-  throttle.Set(StallCause::kPendingCompaction, highest.pending);
+  const Keyspace* const strained = slowdown_.NoteShape();
+  const WriteThrottle& throttle = deps_.state.throttle();
   if (deps_.pool != nullptr)
     deps_.pool->SetUrgent(is_full || strained != nullptr);
   if (stopped_writes_ == 0) {
@@ -331,16 +664,15 @@ void Backpressure::NoteShape() {
   }
 }
 
-void Backpressure::NoteCondition(StallCondition now, const Stall& stall) {
+void Backpressure::NoteCondition(StallCondition now, const Obstacle& why) {
   if (now == condition_) return;
   const StallCondition before = std::exchange(condition_, now);
   Quietly([&] {  // There may be no memory for the name.
     deps_.mu.AssertHeld();
     if (now > before) {
-      stall_cause_ = stall.cause;
-      stalling_family_ = stall.keyspace == nullptr
-                             ? ""
-                             : FamilyNameOf(stall.keyspace->source());
+      stall_cause_ = why.cause;
+      stalling_family_ =
+          why.keyspace == nullptr ? "" : FamilyNameOf(why.keyspace->source());
     }
     deps_.events.PostLocked(EventKind::kStallConditionChanged,
                             StallEvent{.before = before,

@@ -1,22 +1,26 @@
 // DiskAllowance says whether a nearly full disk has space for a write, beside
 // the writes that it has admitted before (FitOf in db/files/space_budget.h). To
 // save system calls, each look at the disk allows a part of the spare space in
-// advance: the allowance.
+// advance: the allowance. It also explains to a write that is rejected what
+// uses the space.
 //
-// Threads: thread-safe. The database's mutex must not be held.
+// Threads: thread-safe. The database's mutex must not be held during Measure.
 #ifndef LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
 #define LISSOM_DB_CONTROL_DISK_ALLOWANCE_H_
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 
+#include "absl/status/status.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 
 namespace lissom {
 
 using DiskAllowanceDeps =
-    DepsOn<part::Space, part::State, part::Families, part::Compactions>;
+    DepsOn<part::Directory, part::Space, part::Writes, part::State,
+           part::Families, part::Cleaner, part::Compactions>;
 
 class DiskAllowance {
  public:
@@ -29,7 +33,7 @@ class DiskAllowance {
   }
   bool TakeForDeletes(uint64_t bytes) { return Take(for_deletes_, bytes); }
 
-  // Counts a put that Measure has admitted, until that is in the log.
+  // Counts a put that Measure has admitted, until that is in the WAL.
   class PendingPut {
    public:
     PendingPut() = default;
@@ -62,6 +66,12 @@ class DiskAllowance {
   };
   Fit Measure(const Write& write);
 
+  // The errors of a write for which waiting does not help: the disk is full, or
+  // `bytes` more would exceed max_space_bytes.
+  absl::Status FullDiskError(const Write& write,
+                             uint64_t lacking) LISSOM_DB_LOCKED;
+  absl::Status LimitError(uint64_t bytes) LISSOM_DB_LOCKED;
+
   // Compactions are still freeing space, so only a few may pass meanwhile.
   void AllowFewDeletes() {
     constexpr int64_t kFewBytes = int64_t{64} << 10;
@@ -69,9 +79,10 @@ class DiskAllowance {
   }
 
  private:
+  std::string WhatHoldsSpace() LISSOM_DB_LOCKED;
   uint64_t NextStep(const SpaceSizes& sizes) LISSOM_DB_LOCKED;
   static bool Take(std::atomic<int64_t>& allowed, uint64_t bytes) {
-    constexpr int64_t kHeaderBytes = 24;  // Of its record in the log.
+    constexpr int64_t kHeaderBytes = 24;  // Of its record in the WAL.
     const int64_t size = static_cast<int64_t>(bytes) + kHeaderBytes;
     return allowed.fetch_sub(size, std::memory_order_relaxed) > size;
   }

@@ -65,17 +65,16 @@ void FlushTriggers::FlushSoon() {
 }
 
 void FlushTriggers::FlushIfIdle() {
-  MemtableBudget& budget = controller_.budget();
   {
     MutexLock lock(deps_.mu);
     if (deps_.state.closing()) return;
     // The end of that flush asks again, if it is still needed.
-    if (!deps_.flushes.queue().empty()) return budget.ReportActiveBytes();
+    if (!deps_.flushes.queue().empty()) return budget_.ReportActiveBytes();
   }
   const auto largest = [this] { return deps_.sealer.LargestKeyspaces(); };
   if (TrySeal(/*more=*/false, largest)) return;
   MutexLock lock(deps_.mu);
-  if (!deps_.state.closing()) budget.ReportActiveBytes();
+  if (!deps_.state.closing()) budget_.ReportActiveBytes();
 }
 
 void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
@@ -195,7 +194,7 @@ void FlushTriggers::ScheduleRequested() {
 void FlushTriggers::FlushRequested() {
   constexpr absl::Duration kDelay = absl::Milliseconds(100);
   if (!deps_.writes.queue().busy()) {
-    TrySeal(/*more=*/true, [this] { return controller_.RequestedKeyspaces(); });
+    TrySeal(/*more=*/true, [this] { return budget_.RequestedKeyspaces(); });
   }
   MutexLock lock(deps_.mu);
   // If writes are refused, Resume flushes all memtables.

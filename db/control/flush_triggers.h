@@ -17,8 +17,8 @@
 #include <cstdint>
 #include <set>
 
+#include "db/control/memtable_budget.h"
 #include "db/control/memtable_sealer.h"
-#include "db/control/write_controller.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -32,8 +32,8 @@ using FlushTriggersDeps =
 
 class FlushTriggers {
  public:
-  FlushTriggers(const FlushTriggersDeps& deps, WriteController& controller)
-      : deps_(deps), controller_(controller) {}
+  FlushTriggers(const FlushTriggersDeps& deps, MemtableBudget& budget)
+      : deps_(deps), budget_(budget) {}
 
   // As MemtableMemory::Member::FlushSoon.
   void FlushSoon();
@@ -65,7 +65,7 @@ class FlushTriggers {
   void FlushSkippedTombstones(uint32_t family, uint64_t memtable_id);
 
   const FlushTriggersDeps deps_;
-  WriteController& controller_;
+  MemtableBudget& budget_;
   // The families for MeasureRangeDeletes, and whether its timer is set.
   std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(db_mutex);
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;

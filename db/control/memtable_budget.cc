@@ -143,6 +143,15 @@ bool MemtableBudget::MaySeal(const Keyspaces& sealing) {
                          LISSOM_DB_LOCKED { return keyspace->MaySeal(); });
 }
 
+Keyspaces MemtableBudget::RequestedKeyspaces() {
+  MutexLock lock(deps_.mu);
+  Keyspaces requested = deps_.flushes.queue().Requested();
+  std::erase_if(requested, [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
+    return !MaySeal({keyspace});
+  });
+  return requested;
+}
+
 bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
   if (deps_.families.others().empty() || queue_.empty()) return false;
   const size_t sealed_bytes = queue_.sealed_bytes();

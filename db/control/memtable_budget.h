@@ -39,6 +39,9 @@ class MemtableBudget {
   // for each time that it has.
   bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
 
+  // Those with a requested flush whose memtables may be sealed now.
+  Keyspaces RequestedKeyspaces() LISSOM_DB_UNLOCKED;
+
   // What is left of some memory before writes must wait for a flush.
   struct Room {
     size_t bytes = kNoLimit;

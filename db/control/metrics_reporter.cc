@@ -55,7 +55,7 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
     const auto add = [&](const auto& family) LISSOM_DB_LOCKED {
       Keyspace& keyspace = family->keyspace();
       AddMemtables(keyspace, &metrics);
-      const uint64_t rate = backpressure_.DelayedRate(keyspace);
+      const uint64_t rate = backpressure_.slowdown().DelayedRate(keyspace);
       uint64_t& lowest = metrics.delayed_write_rate;
       if (rate != 0 && (lowest == 0 || rate < lowest)) lowest = rate;
       trees.push_back({.version = keyspace.version(),

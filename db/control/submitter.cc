@@ -45,11 +45,10 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
 }  // namespace
 
 Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
-                     WriteController& controller, FlushTriggers& triggers)
+                     Backpressure& backpressure, FlushTriggers& triggers)
     : deps_(deps),
       database_(database),
-      controller_(controller),
-      backpressure_(controller.backpressure()),
+      backpressure_(backpressure),
       triggers_(triggers),
       reader_(deps.families.default_keyspace().reader()),
       checker_(deps.families) {}
@@ -75,8 +74,7 @@ Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
   const LatencyTimer timer(deps_.metrics, Operation::kWrite, &metrics);
   DiskAllowance::PendingPut pending;
   if (backpressure_.MayWait(options, request)) [[unlikely]] {
-    LISSOM_RETURN_IF_ERROR(
-        backpressure_.Admit(options, batch, request, &pending));
+    LISSOM_RETURN_IF_ERROR(backpressure_.Admit(options, request, &pending));
   }
   absl::Status status = (request.features & kColumnFamilies) == 0
                             ? deps_.writes.Write(request)
@@ -92,7 +90,7 @@ Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
   if (request.memtable_bytes() > deps_.memory.equal_share()) [[unlikely]] {
     // Other transactions would time out on the locks. The next write waits.
     if (terms == nullptr || !terms->holds_locks) {
-      controller_.MakeRoomAfterLargeWrite(request.wait_limit);
+      backpressure_.MakeRoomAfterLargeWrite(request.wait_limit);
     }
   }
   return status;

@@ -4,8 +4,11 @@
 //   commit  WritePath queues it, and adds it to the WAL and the memtables
 //   sync    WriteLogs makes it durable, within the commit or for SyncWal
 //
+// backpressure.h lists everything for which a write waits because the database
+// has no room for it, also as the leader of the queue.
+//
 // Writes ignore the LockTable until a transaction wants its first lock. From
-// then on the queue refuses each write that has no Pass, and the write gets one
+// then on the queue rejects each write that has no Pass, and the write gets one
 // and comes again. That first lock waits for the writes that were queued
 // already. So no write that saw no lock can change a locked key.
 //
@@ -19,8 +22,8 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "db/control/backpressure.h"
 #include "db/control/flush_triggers.h"
-#include "db/control/write_controller.h"
 #include "db/core/db_deps.h"
 #include "db/family/batch_checker.h"
 #include "db/write/lock_table.h"
@@ -52,7 +55,7 @@ class Submitter {
  public:
   // `database`: DbCore::number.
   Submitter(const SubmitterDeps& deps, uint64_t database,
-            WriteController& controller, FlushTriggers& triggers);
+            Backpressure& backpressure, FlushTriggers& triggers);
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
@@ -99,7 +102,6 @@ class Submitter {
 
   const SubmitterDeps deps_;
   const uint64_t database_;
-  WriteController& controller_;
   Backpressure& backpressure_;
   FlushTriggers& triggers_;
   const Reader& reader_;      // Of the default family.

@@ -92,10 +92,10 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
 // One call of Ingest.
 class Ingestion {
  public:
-  Ingestion(const IngesterDeps& deps, WriteController& controller,
+  Ingestion(const IngesterDeps& deps, Backpressure& backpressure,
             std::span<IngestPart> parts, const IngestOptions& options)
       : deps_(deps),
-        controller_(controller),
+        backpressure_(backpressure),
         staged_({.options = deps.options,
                  .source = deps.families.default_keyspace().source(),
                  .versions = deps.versions,
@@ -183,8 +183,7 @@ class Ingestion {
     if (put_bytes_ == 0) return absl::OkStatus();
     Keyspaces keyspaces;
     for (const Target& target : targets_) keyspaces.push_back(target.keyspace);
-    return controller_.backpressure().space().AdmitTables(put_bytes_,
-                                                          keyspaces);
+    return backpressure_.AdmitTables(put_bytes_, keyspaces);
   }
 
   // Only the size of the files was admitted, and their pieces may be larger.
@@ -193,7 +192,7 @@ class Ingestion {
     absl::Status status = StageOnce();
     if (!staged_.has_split()) return status;
     if (status.ok() && put_bytes_ > admitted) {
-      status = controller_.backpressure().space().CheckLimit(put_bytes_);
+      status = backpressure_.CheckLimit(put_bytes_);
     }
     if (!absl::IsResourceExhausted(status)) return status;
     staged_.BeginAgainWithoutSplits();
@@ -213,17 +212,65 @@ class Ingestion {
           target.part->expiry != 0 || target.part->files_with_write_times != 0;
       replaces |= !target.part->replace.empty();
     }
-    SpaceAdmission& admission = controller_.backpressure().space();
-    const auto stage = [this](SpaceAdmission::OnWritten on_written) {
-      LISSOM_SYNC_POINT("Ingester:BeforeStage");
-      return staged_.Stage(on_written);
-    };
-    LISSOM_RETURN_IF_ERROR(
-        copies ? admission.AdmitCopies(put_bytes_, replaces, stage)
-               : stage(ignore));
+    LISSOM_RETURN_IF_ERROR(copies ? StageCopies(replaces) : StageWith(ignore));
     put_bytes_ = StagedPutBytes();
     // A file may have grown, or was copied because it could not be linked.
-    return replaces ? absl::OkStatus() : admission.AdmitStaged();
+    return replaces ? absl::OkStatus()
+                    : backpressure_.AdmitCopies(0, EndOfWait());
+  }
+
+  absl::Status StageWith(absl::FunctionRef<void(uint64_t)> on_written) {
+    LISSOM_SYNC_POINT("Ingester:BeforeStage");
+    return staged_.Stage(on_written);
+  }
+
+  // While the files are copied, puts, compactions and other copies leave space
+  // for the bytes that are not written yet.
+  absl::Status StageCopies(bool replaces) {
+    LISSOM_RETURN_IF_ERROR(BeginCopies(replaces));
+    LISSOM_SYNC_POINT("Ingester:CopiesAdmitted");
+    DiskSpace::Promise promise(deps_.space, put_bytes_, /*borrows=*/false);
+    deps_.space.MeasureFree();  // The disk may be tight now.
+    absl::Status status = Guarded([&] {
+      return StageWith([&](uint64_t written) {
+        MutexLock lock(deps_.mu);
+        deps_.compactions.NoteCopied(promise.NoteWritten(written));
+      });
+    });
+    LISSOM_SYNC_POINT("Ingester:Copied");
+    MutexLock lock(deps_.mu);
+    deps_.compactions.EndCopy(promise.NoteWritten(put_bytes_));
+    return status;
+  }
+
+  // A plan that was picked a moment ago has no promise yet, so a look at the
+  // disk does not show it.
+  absl::Status BeginCopies(bool replaces) {
+    const absl::Duration deadline = EndOfWait();
+    const auto may_begin = [&]() LISSOM_DB_LOCKED {
+      return deps_.state.closing() ||
+             deps_.compactions.LeavesSpaceForCopy(put_bytes_);
+    };
+    while (true) {
+      absl::Status status = backpressure_.AdmitCopies(put_bytes_, deadline);
+      MutexLock lock(deps_.mu);
+      if (status.ok() && !may_begin()) {
+        if (deps_.state.AwaitUntil(deadline, may_begin)) continue;
+        status = WithDetail(
+            absl::ResourceExhaustedError(absl::StrCat(
+                deps_.path,
+                ": compactions or other ingestions need the free disk space; "
+                "try again later")),
+            {.kind = ErrorKind::kNoSpace, .file = deps_.path});
+      }
+      if (!status.ok() && !replaces) return status;
+      deps_.compactions.BeginCopy(put_bytes_);
+      return absl::OkStatus();
+    }
+  }
+
+  absl::Duration EndOfWait() const {
+    return deps_.options.clock->Monotonic() + Backpressure::kMaxIngestionWait;
   }
 
   // A file that was rewritten has another size than its source.
@@ -317,7 +364,7 @@ class Ingestion {
     // Like writes, ingestions must not outrun compactions.
     for (const Target& target : targets_) {
       LISSOM_RETURN_IF_ERROR(
-          controller_.backpressure().AwaitRoom(*target.keyspace));
+          backpressure_.AdmitTables(/*bytes=*/0, {target.keyspace}));
     }
     // A checkpoint that waits for its flush must not get the new tables.
     return deps_.owner.LeadWithoutPins([&] { return Lead(holds_writes); });
@@ -326,14 +373,13 @@ class Ingestion {
   // Installs the tables, or seals memtables that are in the way.
   absl::Status Lead(bool holds_writes) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    LISSOM_RETURN_IF_ERROR(controller_.MakeRoom(/*seal=*/false, {}));
-    deps_.writes.queue().EndStall();  // Its cause is gone.
+    LISSOM_RETURN_IF_ERROR(backpressure_.MakeRoom(/*seal=*/false, {}));
     for (const Target& target : targets_) {
       if (target.part->family->leaving.load()) return DroppedFamilyError();
     }
     // Other writes may have used the space since Admit.
     if (put_bytes_ != 0) {
-      space_ = controller_.backpressure().space().CheckLimit(put_bytes_);
+      space_ = backpressure_.CheckLimit(put_bytes_);
     }
     absl::Status status = Guarded([&] {
       return Place(holds_writes) && space_.ok() ? Install() : absl::OkStatus();
@@ -427,7 +473,7 @@ class Ingestion {
     // LeadWithoutPins has waited for the manifest, so an edit that is in the
     // way has just begun. A stall for it would refuse writes to other keys.
     return deps_.writes.WithoutManifestStalls(
-        [&] { return controller_.Seal(changed); });
+        [&] { return backpressure_.Seal(changed); });
   }
 
   // Tables that come meanwhile do not count, so writes cannot prolong the wait.
@@ -595,7 +641,7 @@ class Ingestion {
   }
 
   const IngesterDeps& deps_;
-  WriteController& controller_;
+  Backpressure& backpressure_;
   StagedTables staged_;
   const IngestOptions& options_;
   const SequenceNumber began_after_;  // The last write before the call.
@@ -627,7 +673,7 @@ absl::Status Ingester::Ingest(
   queue_scope.Begin(this);
   if (!deps_.state.BeginFileWork()) return ClosedError();
   absl::Status status = Guarded(
-      [&] { return Ingestion(deps_, controller_, parts, options).Run(); });
+      [&] { return Ingestion(deps_, backpressure_, parts, options).Run(); });
   deps_.state.EndFileWork();
   return status;
 }

@@ -27,7 +27,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "db/control/write_controller.h"
+#include "db/control/backpressure.h"
 #include "db/core/db_core.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
@@ -41,16 +41,16 @@
 namespace lissom {
 
 using IngesterDeps =
-    DepsOn<part::Owner, part::Options, part::Versions, part::Metrics,
-           part::Events, part::Space, part::Writes, part::Snapshots,
-           part::State, part::Families, part::Locks, part::Cleaner,
-           part::Output, part::Compactions, part::Flushes>;
+    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
+           part::Metrics, part::Events, part::Space, part::Writes,
+           part::Snapshots, part::State, part::Families, part::Locks,
+           part::Cleaner, part::Output, part::Compactions, part::Flushes>;
 
 class Ingester {
  public:
   Ingester(const IngesterDeps& deps, const DbCore& core,
-           WriteController& controller)
-      : deps_(deps), core_(core), controller_(controller) {}
+           Backpressure& backpressure)
+      : deps_(deps), core_(core), backpressure_(backpressure) {}
 
   // As DB::IngestExternalFiles. `uses_write_times`: see IngestPart.
   absl::Status Ingest(
@@ -61,7 +61,7 @@ class Ingester {
  private:
   const IngesterDeps deps_;
   const DbCore& core_;
-  WriteController& controller_;
+  Backpressure& backpressure_;
 };
 
 }  // namespace lissom

@@ -24,13 +24,12 @@ void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
 CompactionManager::Waiter::Waiter(CompactionManager& manager)
     : manager_(manager) {
   MutexLock lock(manager_.deps_.mu);
-  ++manager_.waiters_;
+  manager_.AddWaiter();
 }
 
 CompactionManager::Waiter::~Waiter() {
   MutexLock lock(manager_.deps_.mu);
-  if (--manager_.waiters_ == 0)
-    manager_.rewrites_until_ = absl::InfiniteFuture();
+  manager_.RemoveWaiter();
 }
 
 CompactionManager::CompactionManager(const CompactionManagerDeps& deps)
@@ -185,7 +184,7 @@ bool CompactionManager::Compacting(
 }
 
 // Only while a compaction runs or is due: otherwise the wait would never end.
-// (SpaceAdmission then keeps puts to this family out of the queue.) If the last
+// (Backpressure then keeps puts to this family out of the queue.) If the last
 // one has failed, the next attempt may have to wait for the compactions of
 // other families, and fail again. Deletes would wait for that.
 bool CompactionManager::WritesWaitFor(

@@ -59,6 +59,12 @@ class CompactionManager {
 
   explicit CompactionManager(const CompactionManagerDeps& deps);
 
+  // What a Waiter does, for a caller that holds the mutex.
+  void AddWaiter() LISSOM_DB_LOCKED { ++waiters_; }
+  void RemoveWaiter() LISSOM_DB_LOCKED {
+    if (--waiters_ == 0) rewrites_until_ = absl::InfiniteFuture();
+  }
+
   // The tables or the compactions have changed: starts the compactions that are
   // due now. Throws no exception.
   void NoteShape() LISSOM_DB_LOCKED;

@@ -1,4 +1,4 @@
-// The parts of the arithmetic by which writes are slowed down. Backpressure, in
+// The parts of the arithmetic by which writes are slowed down. Slowdown, in
 // db/control, puts them together.
 //
 // Threads: the database's mutex guards all of them, unless a function says

@@ -62,7 +62,7 @@ TEST_P(BoundedDiskOfTables, ACompactionAndACopyCanBeginAtTheSameMoment) {
   };
   std::atomic<uint64_t> pause_below = 0;  // A move of a table writes nothing.
   std::future<absl::Status> compaction;
-  SyncPoints::Set("SpaceAdmission:CopiesAdmitted", [&] {
+  SyncPoints::Set("Ingester:CopiesAdmitted", [&] {
     pause_below = free_bytes() - space_ / 500;
     compaction = std::async(std::launch::async,
                             [&] { return db_->CompactRange({}, {}, {}); });
@@ -76,7 +76,7 @@ TEST_P(BoundedDiskOfTables, ACompactionAndACopyCanBeginAtTheSameMoment) {
   // The file and its copy take nearly all free space.
   const uint64_t count = (free_bytes() - space_ / 50) / 2 / kStoredBytes;
   // The compaction has still to write most of level 0, beside the whole copy.
-  SyncPoints::Set("SpaceAdmission:Copied", [&] {
+  SyncPoints::Set("Ingester:Copied", [&] {
     const uint64_t errors = db_->GetMetrics().background_errors;
     has_copied.Notify();
     compaction.wait();

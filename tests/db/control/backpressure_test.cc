@@ -1,15 +1,10 @@
-// Which writes are slowed down or stopped, for how long, and what ends the
-// wait.
 #include "db/control/backpressure.h"
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
 #include <string>
-#include <utility>
-#include <vector>
 
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/write_batch.h"
 #include "tests/db/control/controlled.h"
 #include "tests/support/expect_ok.h"
 #include "util/threads/sync_point.h"
@@ -17,235 +12,161 @@
 namespace lissom::backpressure_test {
 namespace {
 
-constexpr size_t kKiB = 1024;
+using ::testing::ElementsAre;
 
-Options Roomy() {
-  Options options = DbParts::SmallOptions();
-  options.write_buffer_size = 1024 * kKiB;
-  options.memory_budget = 256 * kKiB * kKiB;
-  options.level0_slowdown_writes_trigger = 8;
-  options.level0_stop_writes_trigger = 12;
-  return options;
+TEST(Backpressure, SealsFullMemtablesUntilThereAreTooMany) {
+  Controlled test;
+  test.db.write_options.no_slowdown = true;
+  EXPECT_EQ(test.FillUntil(3), StalledError(StallCause::kMemtables));
+  EXPECT_EQ(test.db.SealedMemtables(), 2u);
+  EXPECT_EQ(test.db.TablesInLevel0(), 0u);
 }
 
-class BackpressureTest : public testing::Test, protected Controlled {
- protected:
-  BackpressureTest() : Controlled(Roomy()) {}
-
-  absl::Duration now() { return db.clock->Monotonic(); }
-  absl::Status Put(size_t bytes, const Family* family = nullptr) {
-    return db.Put("key", std::string(bytes, 'v'), family);
+TEST(Backpressure, AWriteWaitsForOneFlushAndNoMore) {
+  Controlled test;
+  ASSERT_OK(test.FillUntil(2));
+  for (int i = 0; i < 100 && test.db.TablesInLevel0() == 0; ++i) {
+    ASSERT_OK(test.db.Put(std::to_string(i), std::string(1000, 'v')));
   }
-  absl::Status PutAtOnce(const Family* family = nullptr) {
-    db.write_options.no_slowdown = true;
-    absl::Status status = Put(1, family);
-    db.write_options.no_slowdown = false;
-    return status;
-  }
-  // Flushes tables without letting a write wait, which would run compactions.
-  void AddTables(int count, const Family* family = nullptr) {
-    auto admit = std::exchange(db.hooks.admit, DbParts::Hooks().admit);
-    for (int i = 0; i < count; ++i) db.FlushTable("a", family);
-    db.hooks.admit = std::move(admit);
-  }
-  uint64_t RateOf(const Family* family = nullptr) {
-    MutexLock lock(db.state.mu());
-    return backpressure.DelayedRate(db.KeyspaceOf(family));
-  }
-  // This allows 1 MiB per second, and no job ends it.
-  void ApproachSpaceLimit() {
-    MutexLock lock(db.state.mu());
-    db.state.throttle().Set(StallCause::kSpaceLimit, 64.0 / 65);
-  }
-  StallMetrics Stalls(StallCause cause) {
-    Metrics metrics;
-    db.metrics.ReadInto(&metrics);
-    return metrics.stall(cause);
-  }
-};
-
-TEST_F(BackpressureTest, AWriteWaitsForTheBytesBeforeIt) {
-  ApproachSpaceLimit();
-  for (const bool disable_wal : {false, true}) {
-    db.write_options.disable_wal = disable_wal;
-    const absl::Duration start = now();
-    ASSERT_OK(Put(64 * kKiB));
-    EXPECT_EQ(now(), start) << "nothing was owed before it";
-    ASSERT_OK(Put(1));
-    const absl::Duration end = now();
-    EXPECT_NEAR(absl::ToDoubleMilliseconds(end - start), 62.5, 0.5);
-    ASSERT_OK(Put(1));
-    EXPECT_EQ(now(), end) << "too little to wait for";
-  }
-  EXPECT_EQ(Stalls(StallCause::kSpaceLimit).count, 2u);
+  EXPECT_EQ(test.db.TablesInLevel0(), 1u);
+  EXPECT_EQ(test.db.SealedMemtables(), 2u);
 }
 
-TEST_F(BackpressureTest, ADelayTakesAtMostHalfOfATimeout) {
-  ApproachSpaceLimit();
-  ASSERT_OK(Put(64 * kKiB));
-  const absl::Duration start = now();
-  db.write_options.timeout = absl::Microseconds(300);
-  EXPECT_OK(Put(1));
-  EXPECT_EQ(now() - start, absl::Microseconds(150));
-  db.write_options = {};
-  EXPECT_OK(Put(1));
-  EXPECT_GT(now() - start, absl::Milliseconds(62)) << "the next write pays";
-}
-
-// Deletes free space, so they must not be rejected.
-TEST_F(BackpressureTest, NearTheSpaceLimitNoSlowdownIsAcceptedAtOnce) {
-  ApproachSpaceLimit();
-  const absl::Duration start = now();
-  ASSERT_OK(Put(64 * kKiB));
-  EXPECT_OK(PutAtOnce());
-  EXPECT_EQ(now(), start);
-  EXPECT_OK(Put(1));
-  EXPECT_GT(now() - start, absl::Milliseconds(62)) << "the next write pays";
-}
-
-TEST_F(BackpressureTest, AFailureEndsADelay) {
-  ApproachSpaceLimit();
-  ASSERT_OK(Put(64 * kKiB));
-  const absl::Duration start = now();
-  db.executor->ScheduleAfter(
-      absl::Microseconds(100), Executor::Priority::kHigh,
-      [this] { db.writes->Latch(absl::InternalError("a flush failed")); });
-  EXPECT_TRUE(absl::IsFailedPrecondition(Put(1)));
-  EXPECT_EQ(now() - start, absl::Microseconds(100));
-}
-
-TEST_F(BackpressureTest, CloseEndsADelay) {
-  ApproachSpaceLimit();
-  ASSERT_OK(Put(64 * kKiB));
-  const absl::Duration start = now();
-  {
-    MutexLock lock(db.state.mu());
-    db.state.BeginClose();
-  }
-  Put(1).IgnoreError();
-  EXPECT_EQ(now(), start);
-}
-
-TEST_F(BackpressureTest, Level0DelaysAndStopsOnlyItsOwnColumnFamily) {
-  const Family& loaded = db.CreateFamily("loaded");
-  const Family& quiet = db.CreateFamily("quiet");
-  for (const int more : {8, 4}) {
-    AddTables(more, &loaded);
-    const size_t tables = db.TablesInLevel0(&loaded);
-    EXPECT_EQ(PutAtOnce(&loaded), StalledError(StallCause::kLevel0Files));
-    for (const Family* const other :
-         {&quiet, static_cast<const Family*>(nullptr)}) {
-      EXPECT_OK(PutAtOnce(other));
-      EXPECT_OK(Put(100 * kKiB, other));
-      EXPECT_OK(Put(1, other));
-      EXPECT_EQ(RateOf(other), 0u);
-    }
-    EXPECT_EQ(db.TablesInLevel0(&loaded), tables) << "no write has waited";
-  }
-  EXPECT_OK(Put(1, &loaded));
-  EXPECT_LT(db.TablesInLevel0(&loaded), 12u);
-}
-
-TEST_F(BackpressureTest, FullMemtablesStopOnlyTheirOwnColumnFamily) {
-  const Family& other = db.CreateFamily("other");
-  for (const bool loads_default : {false, true}) {
-    const Family* const loaded = loads_default ? nullptr : &other;
-    const Family* const quiet = loads_default ? &other : nullptr;
-    for (int i = 0; i < 3; ++i) ASSERT_OK(Put(1024 * kKiB, loaded));
-    ASSERT_EQ(db.SealedMemtables(loaded), 2u);
-    for (int i = 0; i < 3; ++i) {
-      EXPECT_OK(PutAtOnce(quiet));
-      EXPECT_EQ(PutAtOnce(loaded), StalledError(StallCause::kMemtables));
-    }
-    EXPECT_EQ(db.SealedMemtables(loaded), 2u);
-    EXPECT_OK(Put(1, loaded));
-    db.RunTasks();
-  }
-}
-
-TEST_F(BackpressureTest, ABatchThatDoesNotFitStopsNoSmallerOne) {
-  for (int i = 0; i < 2; ++i) ASSERT_OK(Put(1024 * kKiB));
-  ASSERT_OK(Put(300 * kKiB));
-  db.write_options.no_slowdown = true;
-  EXPECT_EQ(Put(1400 * kKiB), StalledError(StallCause::kMemtables));
-  EXPECT_OK(Put(1));
-}
-
-// An ingestion makes room in this way, and could not be admitted again.
-TEST_F(BackpressureTest, OnlyAWriteIsSentBack) {
-  const Family& other = db.CreateFamily("other");
-  AddTables(12);
-  for (int i = 0; i < 3; ++i) ASSERT_OK(Put(1024 * kKiB, &other));
-  EXPECT_OK(db.writes->RunExclusive(
-      [&] { return controller.MakeRoom(/*seal=*/false, {}); }));
-}
-
-TEST_F(BackpressureTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {
-  for (int i = 0; i < 2; ++i) ASSERT_OK(Put(1024 * kKiB));
-  db.hooks.admit = DbParts::Hooks().admit;  // A delay would run the flush.
-  std::vector<uint64_t> rates;
-  for (int i = 0; i < 9; ++i) {
-    ASSERT_OK(Put(100 * kKiB));
-    budget.NoteGrowth();
-    if (i < 4) {
-      EXPECT_EQ(RateOf(), 0u);
-    } else if (i > 4) {
-      rates.push_back(RateOf());
-    }
-  }
-  EXPECT_TRUE(std::is_sorted(rates.rbegin(), rates.rend()));
-  EXPECT_GT(rates.back(), 0u);
-  EXPECT_GT(rates.front(), 3 * rates.back());
-  db.RunTasks();
+TEST(Backpressure, Level0SlowsWritesDownAndThenStopsThem) {
+  Controlled test;
+  DbParts& db = test.db;
+  db.FlushTable("a");
+  db.FlushTable("a");
   EXPECT_FALSE(db.state.throttle().active());
+  db.FlushTable("a");
+  EXPECT_TRUE(db.state.throttle().active());
+  EXPECT_EQ(db.state.throttle().cause(), StallCause::kLevel0Files);
+  EXPECT_FALSE(test.backpressure.level0_is_full());
+  db.FlushTable("a");
+  EXPECT_TRUE(test.backpressure.level0_is_full());
+  db.write_options.no_slowdown = true;
+  EXPECT_EQ(db.Put("b", "1"), StalledError(StallCause::kLevel0Files));
+  db.write_options.no_slowdown = false;
+  EXPECT_OK(db.Put("b", "1"));
+  EXPECT_EQ(db.TablesInLevel0(), 0u) << "it has waited for the compaction";
+  EXPECT_FALSE(db.state.throttle().active());
+  EXPECT_THAT(test.Conditions(),
+              ElementsAre(StallCondition::kDelayed, StallCondition::kStopped,
+                          StallCondition::kNormal));
 }
 
-TEST_F(BackpressureTest, TheRateFollowsTheTimeThatCompactionsTake) {
-  const auto rate_after = [this](absl::Duration each) {
-    for (int i = 0; i < 12; ++i) {
-      AddTables(8);
-      db.Advance(each);
-    }
-    AddTables(8);
-    const auto rate = static_cast<double>(RateOf());
-    db.Advance(each);
-    return rate;
+TEST(Backpressure, AStallGetsTheCauseOfEachObstacleInTurn) {
+  Controlled test;
+  DbParts& db = test.db;
+  const auto pause_compactions = [&db](bool pauses) {
+    Keyspace& keyspace = db.deps.families.default_keyspace();
+    ColumnFamilyOptions options = keyspace.CopyOfOptions();
+    options.disable_auto_compactions = pauses;
+    MutexLock lock(db.deps.mu);
+    keyspace.SetOptions(std::move(options));
   };
-  const double fast = rate_after(absl::Milliseconds(100));
-  const double slow = rate_after(absl::Seconds(10));
-  ASSERT_GT(slow, 0);
-  EXPECT_NEAR(fast / slow, 100, 10);
-}
-
-// Otherwise a fast writer would fill level 0 at once, and then have to crawl.
-TEST_F(BackpressureTest, WritesStaySlowUntilCompactionsHaveCaughtUp) {
-  AddTables(7);
-  EXPECT_EQ(RateOf(), 0u);
-  AddTables(1);
-  // More tables arrive while these are compacted.
-  bool has_added = false;
-  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
-    if (!std::exchange(has_added, true)) AddTables(3);
-  });
-  while (db.TablesInLevel0() != 3 && db.executor->RunOne()) {
+  pause_compactions(true);
+  for (int i = 0; i < 3; ++i) db.FlushTable("a");
+  for (int i = 0; i < 2; ++i) {
+    ASSERT_OK(db.Put("a", ""));
+    ASSERT_OK(db.writes->RunExclusive(
+        [&] { return test.backpressure.SealChanged(nullptr); }));
   }
+  // The first flush makes room for a memtable, and fills level 0.
+  SyncPoints::Set("FlushManager:BeforeFlushInstall",
+                  [&] { pause_compactions(false); });
+  ASSERT_OK(db.Put("a", std::string(size_t{64} << 10, 'v')));
+  EXPECT_OK(db.Put("b", ""));
   SyncPoints::ClearAll();
-  ASSERT_EQ(db.TablesInLevel0(), 3u);
-  EXPECT_GT(RateOf(), 0u);
-  EXPECT_OK(PutAtOnce()) << "level 0 is below its slowdown trigger";
-  db.Advance(absl::Seconds(1));
-  EXPECT_EQ(db.TablesInLevel0(), 0u);
-  EXPECT_EQ(RateOf(), 0u);
+  Metrics metrics;
+  db.metrics.ReadInto(&metrics);
+  EXPECT_EQ(metrics.stall(StallCause::kMemtables).count, 1u);
+  EXPECT_EQ(metrics.stall(StallCause::kLevel0Files).count, 1u);
 }
 
-TEST_F(BackpressureTest, LowPriIsDelayedFirstButNotRejectedEarlier) {
-  AddTables(5);
-  for (int i = 0; i < 3; ++i) ASSERT_OK(Put(100 * kKiB));
-  db.write_options.low_pri = true;
-  EXPECT_OK(PutAtOnce());
-  EXPECT_EQ(Stalls(StallCause::kLevel0Files).count, 0u);
-  for (int i = 0; i < 2; ++i) ASSERT_OK(Put(100 * kKiB));
-  EXPECT_EQ(Stalls(StallCause::kLevel0Files).count, 1u);
+TEST(Backpressure, NoWriteWaitsForACompactionThatHasFailed) {
+  Controlled test;
+  DbParts& db = test.db;
+  for (int i = 0; i < 4; ++i) db.FlushTable("a");
+  db.files->Arm(
+      {.op = FileOp::kCreate, .kind = IoContext::Kind::kTable, .sticky = true});
+  db.RunTasks();
+  ASSERT_TRUE(test.backpressure.level0_is_full());
+  WriteBatch batch;
+  batch.Delete("a");
+  EXPECT_OK(test.backpressure.AwaitRoom(
+      {.batch = batch.data(), .wait_limit = {.no_slowdown = true}}));
+  // Puts are kept out of the queue instead, and deletes are not.
+  EXPECT_OK(test.Admit(batch));
+  batch.Put("a", "1");
+  EXPECT_TRUE(absl::IsResourceExhausted(test.Admit(batch)));
+  EXPECT_OK(test.Admit(batch, {.frees_space = true}));
+}
+
+// The put begins to wait before the compaction has failed for the first time.
+TEST(Backpressure, APutAtAFullLevel0WaitsForOneRetryOfItsCompaction) {
+  for (const bool fails_again : {false, true}) {
+    SCOPED_TRACE(fails_again);
+    Controlled test;
+    DbParts& db = test.db;
+    for (int i = 0; i < 4; ++i) db.FlushTable("a");
+    const uint64_t fault = db.files->Arm({.op = FileOp::kCreate,
+                                          .kind = IoContext::Kind::kTable,
+                                          .sticky = fails_again});
+    EXPECT_EQ(db.Put("b", "1").code(),
+              fails_again ? absl::StatusCode::kResourceExhausted
+                          : absl::StatusCode::kOk);
+    EXPECT_EQ(db.files->hits(fault), fails_again ? 2u : 1u);
+    EXPECT_EQ(db.TablesInLevel0(), fails_again ? 4u : 0u);
+  }
+}
+
+TEST(Backpressure, ListenersAreToldOfAWaitForSpace) {
+  Options options = DbParts::SmallOptions();
+  options.max_space_bytes = uint64_t{1} << 20;
+  Controlled test(options);
+  ASSERT_OK(test.db.Put("a", "1"));
+  EXPECT_TRUE(absl::IsResourceExhausted(
+      test.db.Put("b", std::string(options.max_space_bytes, 'v'))));
+  ASSERT_THAT(test.Conditions(),
+              ElementsAre(StallCondition::kStopped, StallCondition::kNormal));
+  EXPECT_EQ(test.db.recorded->stalls[0].cause, StallCause::kSpaceLimit);
+}
+
+TEST(Backpressure, FlushesBeforeItRefusesAPutForLackOfSpace) {
+  Options options = DbParts::SmallOptions();
+  options.max_space_bytes = uint64_t{1} << 20;
+  Controlled test(options);
+  ASSERT_OK(test.db.Put("a", "1"));
+  WriteBatch batch;
+  batch.Put("b", "1");
+  EXPECT_OK(test.Admit(batch));
+  EXPECT_EQ(test.db.TablesInLevel0(), 0u);
+  batch.Put("c", std::string(options.max_space_bytes, 'v'));
+  EXPECT_TRUE(absl::IsResourceExhausted(test.Admit(batch)));
+  EXPECT_EQ(test.db.versions.TableCount(), 1u);
+  {
+    MutexLock lock(test.db.state.mu());
+    EXPECT_FALSE(test.backpressure.writes_wait_for_space());
+  }
+}
+
+TEST(Backpressure, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {
+  Controlled test;
+  DbParts& db = test.db;
+  const Family& small = db.CreateFamily("small");
+  const Family& large = db.CreateFamily("large");
+  for (int i = 0; i < 50; ++i) {
+    const std::string key = std::to_string(i);
+    ASSERT_OK(db.Put(key, std::string(500, 'v')));
+    ASSERT_OK(db.Put(key, std::string(500, 'v'), &small));
+    ASSERT_OK(db.Put(key, std::string(900, 'v'), &large));
+  }
+  ASSERT_EQ(db.SealedMemtables(&large), 0u) << "none is full";
+  test.budget.NoteGrowth();
+  ASSERT_OK(db.Put("next", "1"));
+  EXPECT_EQ(db.SealedMemtables(&large), 1u);
+  EXPECT_EQ(db.SealedMemtables(&small) + db.SealedMemtables(), 0u);
 }
 
 }  // namespace

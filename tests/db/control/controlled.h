@@ -1,5 +1,5 @@
-// The parts of a database with a WriteController and Backpressure. Its jobs run
-// only while a write waits for them.
+// The parts of a database with Backpressure. Its jobs run only while
+// a write waits for them.
 #ifndef LISSOM_TESTS_DB_CONTROL_CONTROLLED_H_
 #define LISSOM_TESTS_DB_CONTROL_CONTROLLED_H_
 
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "db/control/write_controller.h"
+#include "db/control/backpressure.h"
 #include "lissom/write_batch.h"
 #include "tests/support/db_parts.h"
 
@@ -17,25 +17,25 @@ namespace lissom {
 struct Controlled {
   explicit Controlled(const Options& options = DbParts::SmallOptions())
       : db(options) {
-    db.hooks.admit = [this](const WriteBatch& batch,
-                            const WriteRequest& request) {
+    db.hooks.admit = [this](const WriteBatch&, const WriteRequest& request) {
       DiskAllowance::PendingPut pending;
-      return backpressure.Admit(db.write_options, batch, request, &pending);
+      return backpressure.Admit(db.write_options, request, &pending);
     };
     db.hooks.make_room = [this](bool seal, const WaitLimit& wait_limit,
                                 const WriteRequest& request) {
-      return controller.MakeRoom(seal, wait_limit, &request);
+      return backpressure.MakeRoom(seal, wait_limit, &request);
     };
     db.hooks.on_shape = [this]() LISSOM_DB_LOCKED { backpressure.NoteShape(); };
     db.hooks.on_sealed = [this]() LISSOM_DB_LOCKED {
       budget.UpdatePressure();
-      backpressure.NoteFlushes();
+      backpressure.slowdown().NoteFlushes();
     };
   }
 
-  absl::Status AdmitToDisk(const WriteBatch* batch, uint64_t bytes) {
-    return backpressure.space().AdmitWrite(
-        batch, bytes, {}, backpressure.level0_is_full(), nullptr);
+  // Admits the batch without writing it.
+  absl::Status Admit(const WriteBatch& batch,
+                     const WriteOptions& options = {}) {
+    return backpressure.Admit(options, {.batch = batch.data()}, nullptr);
   }
   // Writes until a write fails, or `memtables` are sealed.
   absl::Status FillUntil(size_t memtables, const Family* family = nullptr) {
@@ -57,7 +57,6 @@ struct Controlled {
   DbParts db;
   MemtableBudget budget{db.deps};
   Backpressure backpressure{db.deps, budget};
-  WriteController controller{db.deps, budget, backpressure};
 };
 
 }  // namespace lissom

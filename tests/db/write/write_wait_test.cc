@@ -1,5 +1,5 @@
 // Writers that do not wait, and writes that are not logged. Groups and their
-// failures are tested in write_path_test, the throttle in backpressure_test.
+// failures are tested in write_path_test, the throttle in slowdown_test.
 #include <algorithm>
 #include <atomic>
 #include <map>

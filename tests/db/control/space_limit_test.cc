@@ -25,7 +25,7 @@
 #include "util/random.h"
 #include "util/threads/sync_point.h"
 
-namespace lissom::space_admission_test {
+namespace lissom::space_limit_test {
 namespace {
 
 constexpr size_t kLimit = size_t{1} << 20;
@@ -363,4 +363,4 @@ TEST_F(DbSpaceTest, EachStepOfACompactionCounts) {
 #endif  // LISSOM_CHECKS
 
 }  // namespace
-}  // namespace lissom::space_admission_test
+}  // namespace lissom::space_limit_test

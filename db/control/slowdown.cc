@@ -1,0 +1,156 @@
+#include "db/control/slowdown.h"
+
+#include <algorithm>
+
+namespace lissom {
+
+bool Slowdown::WaitsForCompactions(Keyspace& keyspace) {
+  if (keyspace.compactions().running() > 0) return true;
+  FamilyThrottle& throttle = keyspace.throttle();
+  if (throttle.answered_at != shapes_) {
+    throttle.waits_for_compactions = deps_.compactions.WritesWaitFor(
+        keyspace, deps_.compactions.CurrentConditions());
+    throttle.answered_at = shapes_;
+  }
+  return throttle.waits_for_compactions;
+}
+
+std::optional<Slowdown::Rate> Slowdown::RateOf(Keyspace& keyspace, bool low_pri,
+                                               absl::Duration now,
+                                               bool no_slowdown) {
+  const auto real = [](auto number) { return static_cast<double>(number); };
+  const MemtableBudget::Room memory = budget_.RoomOf(keyspace);
+  const std::shared_ptr<const Version> version = keyspace.version();
+  const Keyspace::Pressure pressure = keyspace.PressureOf(*version, low_pri);
+  const bool is_behind = std::max(pressure.level0, pressure.pending) > 0;
+  if (memory.pressure() <= 0 && !is_behind) return std::nullopt;
+  FamilyThrottle& throttle = keyspace.throttle();
+  const double table =
+      real(throttle.table_bytes != 0 ? throttle.table_bytes
+                                     : keyspace.write_buffer_size());
+  std::optional<Rate> lowest;
+  const auto limit = [&](StallCause cause, double its, double room,
+                         const DebtTimer& timer) {
+    if (!(its >= WriteThrottle::kMinPressure)) return;
+    // Without a lower bound, a delay would be longer than a stop.
+    room = std::max(room, table / 100) / (low_pri ? 4 : 1);
+    const double rate = room / absl::ToDoubleSeconds(timer.Horizon(now));
+    if (!lowest.has_value() || rate < lowest->bytes_per_second)
+      lowest = {cause, rate};
+  };
+  limit(StallCause::kMemtables, memory.pressure(), real(memory.bytes),
+        flushes_);
+  if (!is_behind || !WaitsForCompactions(keyspace)) return lowest;
+  const ColumnFamilyOptions& options = keyspace.current_options();
+  const double level0 = real(version->level(0).size());
+  // The memtables will become tables of level 0 whatever the rate is.
+  double room = table * (options.level0_stop_writes_trigger - level0 -
+                         real(keyspace.sealed().size())) -
+                real(keyspace.active_bytes());
+  // Deeper levels are being compacted. Level 0 fills at a third of the rate at
+  // which it is emptied, which leaves them more than half of the time.
+  if (!throttle.level0.is_due())
+    room = std::min(room, std::max(level0, 1.0) * table / 2);
+  if (!no_slowdown || !pressure.is_catching_up)
+    limit(StallCause::kLevel0Files, pressure.level0, room, throttle.level0);
+  limit(StallCause::kPendingCompaction, pressure.pending,
+        (1 - pressure.pending) * 2 *
+            options.level0_file_num_compaction_trigger * table,
+        throttle.level0);
+  return lowest;
+}
+
+// No job frees space at a rate that could be measured. At the pressures 0.1,
+// 0.5 and 0.9, this allows 576, 64 and 7 MiB per second.
+std::optional<Slowdown::Rate> Slowdown::RateNearSpaceLimit() const {
+  const double pressure =
+      std::min(deps_.state.throttle().pressure(StallCause::kSpaceLimit), 0.99);
+  if (pressure == 0) return std::nullopt;
+  return Rate{StallCause::kSpaceLimit, (64 << 20) * (1 - pressure) / pressure};
+}
+
+uint64_t Slowdown::DelayedRate(Keyspace& keyspace) {
+  if (!deps_.state.throttle().active()) return 0;
+  double lowest = 0;
+  for (const std::optional<Rate>& rate :
+       {RateOf(keyspace, /*low_pri=*/false, deps_.metrics.Now()),
+        RateNearSpaceLimit()}) {
+    if (rate.has_value() && (lowest == 0 || rate->bytes_per_second < lowest))
+      lowest = rate->bytes_per_second;
+  }
+  return lowest > 0 ? static_cast<uint64_t>(std::clamp(lowest, 1.0, 1e18)) : 0;
+}
+
+absl::StatusOr<Slowdown::Delay> Slowdown::Charge(
+    std::span<const FamilyShare> shares, bool low_pri, bool no_slowdown,
+    absl::Duration now) {
+  Delay longest;
+  const auto charge = [&](Pacer& pacer, size_t bytes, const Rate& rate,
+                          std::optional<uint32_t> family) {
+    const absl::Duration time = pacer.Admit(now, bytes, rate.bytes_per_second);
+    if (time > longest.time) longest = {rate.cause, time, family};
+  };
+  if (const std::optional<Rate> rate = RateNearSpaceLimit()) {
+    for (const FamilyShare& share : shares)
+      charge(space_pacer_, share.bytes, *rate, std::nullopt);
+  }
+  for (const FamilyShare& share : shares) {
+    Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
+    if (keyspace == nullptr) continue;
+    const auto rate = RateOf(*keyspace, low_pri, now, no_slowdown);
+    if (!rate.has_value()) continue;
+    // Near max_space_bytes, deletes must not be rejected, as they free space.
+    if (no_slowdown &&
+        deps_.state.throttle().cause() != StallCause::kSpaceLimit)
+      return StalledError(rate->cause);
+    FamilyThrottle& throttle = keyspace->throttle();
+    charge(low_pri ? throttle.low_pri_pacer : throttle.pacer, share.bytes,
+           *rate, share.family);
+  }
+  return longest;
+}
+
+bool Slowdown::IsOver(const Delay& delay, bool low_pri, absl::Duration now) {
+  if (!delay.family.has_value()) return !RateNearSpaceLimit().has_value();
+  Keyspace* const keyspace = deps_.families.KeyspaceOf(*delay.family);
+  return keyspace == nullptr || !RateOf(*keyspace, low_pri, now).has_value();
+}
+
+void Slowdown::NoteFlushes() {
+  const FlushQueue& queue = deps_.flushes.queue();
+  if (queue.empty() && !flushes_.is_due()) return;
+  flushes_.Note(deps_.metrics.Now(), queue.seals().size(), !queue.empty());
+}
+
+// Only those trees count whose compactions writes wait for.
+const Keyspace* Slowdown::NoteShape() {
+  ++shapes_;
+  NoteFlushes();
+  Keyspace::Pressure highest;
+  const Keyspace* strained = nullptr;
+  const auto slows = [&](const auto& family) LISSOM_DB_LOCKED {
+    Keyspace& keyspace = family->keyspace();
+    const std::shared_ptr<const Version> version = keyspace.version();
+    Keyspace::Pressure its = keyspace.PressureOf(*version);
+    if (const auto limit = keyspace.LimitReached(*version)) {
+      double& at_limit =
+          limit == StallCause::kLevel0Files ? its.level0 : its.pending;
+      at_limit = std::max(at_limit, 1.0);
+    }
+    if (std::max(its.level0, its.pending) <=
+            std::max(highest.level0, highest.pending) ||
+        !WaitsForCompactions(keyspace)) {
+      return false;
+    }
+    highest = its;
+    strained = &keyspace;
+    return true;  // The most strained family comes first.
+  };
+  deps_.compactions.VisitStrained(Strain::kSlowsWrites, slows);
+  WriteThrottle& throttle = deps_.state.throttle();
+  throttle.Set(StallCause::kLevel0Files, highest.level0);
+  throttle.Set(StallCause::kPendingCompaction, highest.pending);
+  return strained;
+}
+
+}  // namespace lissom
