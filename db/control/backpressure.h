@@ -67,7 +67,9 @@ class Backpressure {
   bool MayWait(const WriteOptions& options, const WriteRequest& request) const {
     return deps_.state.throttle().active() || options.low_pri ||
            deps_.space.checks_writes() || level0_is_full() ||
-           deps_.reserve.held() < ReserveWith(request.bytes());
+           deps_.reserve.held() <
+               deps_.space.WantedReserve(deps_.writes.wal_bytes() +
+                                         request.bytes());
   }
   // Waits until the write has no obstacle, and then for its delay. A delay
   // alone never causes a timeout.
