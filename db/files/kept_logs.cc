@@ -5,7 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "db/filename.h"
-#include "db/wal/log_tail.h"
+#include "db/wal/log_reader.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -16,8 +16,8 @@ absl::StatusOr<LogFile> DescribeLog(FileSystem& files, const std::string& path,
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
   // Opening a pipe could block.
   if (info.type != FileInfo::Type::kFile) return absl::DataLossError(path);
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogTail> tail,
-                          LogTail::Open(files, path, LogKind::kWal, number));
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> tail,
+                          LogReader::Open(files, path, LogKind::kWal, number));
   LogFile log = LogFile::Of(tail->header());
   log.bytes = info.size;
   return log;

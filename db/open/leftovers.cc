@@ -12,7 +12,7 @@
 #include "db/open/obsolete_files.h"
 #include "db/open/own_files.h"
 #include "db/version/manifest.h"
-#include "db/wal/log_tail.h"
+#include "db/wal/log_reader.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
@@ -68,8 +68,8 @@ absl::Status RemoveLogsOfUnfinishedResumes(FileSystem& files,
       continue;
     }
     const std::string path = WalFileName(directory, file->number);
-    const absl::StatusOr<std::unique_ptr<LogTail>> log =
-        LogTail::Open(files, path, LogKind::kWal, file->number);
+    const absl::StatusOr<std::unique_ptr<LogReader>> log =
+        LogReader::Open(files, path, LogKind::kWal, file->number);
     if (absl::IsDataLoss(log.status())) continue;  // It has no header.
     LISSOM_RETURN_IF_ERROR(log.status());
     // The edit that names such a log says that its base is flushed.

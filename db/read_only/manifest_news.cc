@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/open/beside_writer_files.h"
-#include "db/wal/log_tail.h"
+#include "db/wal/log_reader.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -53,7 +53,7 @@ absl::Status AddEdit(std::string_view bytes, EditSum& sum) {
 }
 
 absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
-    LogTail& tail, const ManifestState& known) {
+    LogReader& tail, const ManifestState& known) {
   EditSum sum;
   uint64_t edits = known.manifest_edits;
   for (LogRecord record;; tail.Advance()) {
@@ -73,7 +73,7 @@ absl::StatusOr<std::optional<ManifestNews>> ReadNewEdits(
     }
     LISSOM_RETURN_IF_ERROR(status);
   }
-  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogTail::Proof::kLaterRecord));
+  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogReader::Proof::kLaterRecord));
   if (edits == known.manifest_edits) return std::optional<ManifestNews>();
   ManifestNews news{.state = sum.numbers.ToState(),
                     .removed = std::move(sum.removed)};
@@ -107,8 +107,8 @@ absl::StatusOr<std::optional<ManifestNews>> ReadManifestNews(
   }
   // The file is opened by its name each time, so that another one is noticed.
   LISSOM_ASSIGN_OR_RETURN(
-      const std::unique_ptr<LogTail> tail,
-      LogTail::Open(*files, ManifestFileName(directory, *number),
+      const std::unique_ptr<LogReader> tail,
+      LogReader::Open(*files, ManifestFileName(directory, *number),
                     LogKind::kManifest, *number));
   if (tail->header().id != known.manifest_id) {
     return ReadOtherManifest(files, directory, known);

@@ -21,7 +21,7 @@ bool HaveSameFamilies(const ManifestState& a, const ManifestState& b) {
   return a.last_family == b.last_family && a.families == b.families;
 }
 
-absl::Status RecordError(const LogTail& tail, std::string_view what) {
+absl::Status RecordError(const LogReader& tail, std::string_view what) {
   return CorruptionError(tail.path(), tail.offset(), what);
 }
 
@@ -284,18 +284,18 @@ absl::Status StateFollower::BuildVersion(const ManifestNews& news,
 // Returns the logs that may have new records, newest first. Those after the
 // first one have ended, because a later one had a record before they were
 // opened. So the writer cannot open a gap, and the work is limited.
-absl::StatusOr<std::vector<std::unique_ptr<LogTail>>>
+absl::StatusOr<std::vector<std::unique_ptr<LogReader>>>
 StateFollower::OpenLogs() {
   std::vector<VersionEdit::LogCreated> logs;
   if (position_.number != 0) logs.push_back({position_.number, position_.id});
   for (const VersionEdit::LogCreated& log : manifest_->logs) {
     if (log.number > position_.number) logs.push_back(log);
   }
-  std::vector<std::unique_ptr<LogTail>> tails;
+  std::vector<std::unique_ptr<LogReader>> tails;
   for (auto log = logs.rbegin(); log != logs.rend(); ++log) {
     LISSOM_ASSIGN_OR_RETURN(
-        std::unique_ptr<LogTail> tail,
-        LogTail::Open(*deps_.file_system,
+        std::unique_ptr<LogReader> tail,
+        LogReader::Open(*deps_.file_system,
                       WalFileName(deps_.directory, log->number), LogKind::kWal,
                       log->number));
     const bool is_current = log->number == position_.number;
@@ -312,7 +312,7 @@ StateFollower::OpenLogs() {
       LogRecord record;
       LISSOM_ASSIGN_OR_RETURN(const bool has_record, tail->Peek(&record));
       if (!has_record) {
-        LISSOM_RETURN_IF_ERROR(tail->CheckRest(LogTail::Proof::kAsInRecovery));
+        LISSOM_RETURN_IF_ERROR(tail->CheckRest(LogReader::Proof::kAsInRecovery));
         continue;
       }
     }
@@ -322,7 +322,7 @@ StateFollower::OpenLogs() {
 }
 
 absl::Status StateFollower::ReadLogs() {
-  LISSOM_ASSIGN_OR_RETURN(std::vector<std::unique_ptr<LogTail>> tails,
+  LISSOM_ASSIGN_OR_RETURN(std::vector<std::unique_ptr<LogReader>> tails,
                           OpenLogs());
   LISSOM_SYNC_POINT("StateFollower:LogsOpened");
   for (; !tails.empty(); tails.pop_back()) {
@@ -342,7 +342,7 @@ absl::Status StateFollower::ReadLogs() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> StateFollower::ReadLog(LogTail& tail) {
+absl::StatusOr<bool> StateFollower::ReadLog(LogReader& tail) {
   const LogHeader& header = tail.header();
   uint64_t& bytes = log_bytes_[header.number];
   for (LogRecord record;;) {
@@ -370,7 +370,7 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogTail& tail) {
     bytes = tail.offset();
     position_ = {.number = header.number, .id = header.id, .offset = bytes};
   }
-  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogTail::Proof::kAsInRecovery));
+  LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogReader::Proof::kAsInRecovery));
   return true;
 }
 

@@ -28,7 +28,7 @@
 #include "db/read_only/followed_memtables.h"
 #include "db/read_only/follower_state.h"
 #include "db/read_only/manifest_news.h"
-#include "db/wal/log_tail.h"
+#include "db/wal/log_reader.h"
 
 namespace lissom {
 
@@ -72,10 +72,10 @@ class StateFollower {
   absl::Status BuildVersion(const ManifestNews& news, TableChanges changes,
                             ReadOnlyTree& tree) const;
 
-  absl::StatusOr<std::vector<std::unique_ptr<LogTail>>> OpenLogs();
+  absl::StatusOr<std::vector<std::unique_ptr<LogReader>>> OpenLogs();
   absl::Status ReadLogs();
   // False: the records after it must not be read yet.
-  absl::StatusOr<bool> ReadLog(LogTail& tail);
+  absl::StatusOr<bool> ReadLog(LogReader& tail);
   absl::Status AddBatch(const LogRecord& record, uint64_t log);
 
   const ReadOnlyDeps deps_;

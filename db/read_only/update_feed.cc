@@ -10,7 +10,7 @@
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
 #include "db/open/log_replay.h"
-#include "db/wal/log_tail.h"
+#include "db/wal/log_reader.h"
 #include "db/write/queue_scope.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -246,7 +246,7 @@ class UpdateFeed final : public UpdateIterator {
 
   // Makes the log the current one if it begins at the next sequence or before.
   absl::StatusOr<Content> TryLog(uint64_t number) {
-    absl::StatusOr<std::unique_ptr<LogTail>> tail = LogTail::Open(
+    absl::StatusOr<std::unique_ptr<LogReader>> tail = LogReader::Open(
         *deps_.source.file_system, WalFileName(deps_.source.directory, number),
         LogKind::kWal, number);
     if (IsMissingFile(tail.status())) return Content::kGone;
@@ -262,14 +262,12 @@ class UpdateFeed final : public UpdateIterator {
 
   // Damage in a log that is still needed must not pass for writes without it.
   // Older logs may have been torn by a power cut.
-  absl::StatusOr<Content> JudgeEnd(LogTail& tail) const {
+  absl::StatusOr<Content> JudgeEnd(LogReader& tail) const {
     if (!tail.has_rest()) return Content::kNothing;
     if (tail.header().number < deps_.versions.min_log_number()) {
       return Content::kUnfinished;
     }
-    const absl::Status status = tail.CheckRest(LogTail::Proof::kLaterRecord);
-    if (IsMissingFile(status)) return Content::kGone;
-    LISSOM_RETURN_IF_ERROR(status);
+    LISSOM_RETURN_IF_ERROR(tail.CheckRest(LogReader::Proof::kLaterRecord));
     return Content::kUnfinished;
   }
 
@@ -299,7 +297,7 @@ class UpdateFeed final : public UpdateIterator {
   std::optional<Update> first_;  // What Start has found.
   // The current log. Without a tail it is the first one from this number on.
   uint64_t log_ = 0;
-  std::unique_ptr<LogTail> tail_;
+  std::unique_ptr<LogReader> tail_;
   LogBookmark used_;     // By Start.
   LogBookmark reached_;  // The last record that was read.
   bool has_bookmark_ = false;

@@ -1,4 +1,4 @@
-// The UpdateIterator of a writable database. It reads the logs with a LogTail,
+// The UpdateIterator of a writable database. It reads the logs with a LogReader,
 // and shows a record only when the visible sequence has passed it.
 //
 // Recovery gives the sequences of lost writes to new ones, which a feed that

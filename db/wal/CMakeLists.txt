@@ -1,4 +1,3 @@
 # The log format that both the WAL and the manifest use.
 lissom_library(wal SRCS log_format.cc log_reader.cc log_writer.cc
-               COLD log_tail.cc
                DEPS lissom::util lissom::table)

@@ -18,6 +18,9 @@
 namespace lissom {
 namespace {
 
+// The window starts small, because a reader that follows a writer usually finds
+// few new records. It doubles with each read, up to kWindowBytes.
+constexpr size_t kMinWindowBytes = size_t{4} << 10;
 constexpr size_t kWindowBytes = size_t{256} << 10;
 // ScanForMark gives up when the records that it has checked are together this
 // many times as long as the file. A normal file has almost no false tag words.
@@ -38,32 +41,55 @@ class FileView {
       : file_(std::move(file)),
         path_(std::move(path)),
         size_(size),
-        context_(context),
-        window_(std::make_unique_for_overwrite<char[]>(kWindowBytes)) {}
+        context_(context) {}
 
   uint64_t size() const { return size_; }
   const std::string& path() const { return path_; }
+  bool has_window() const { return window_size_ > 0; }
 
-  // Returns the `n` bytes at `offset`. They are valid until the next call.
-  // Requires: the file has these bytes.
-  absl::StatusOr<std::string_view> Get(uint64_t offset, size_t n) {
-    LISSOM_DCHECK(n <= size_ && offset <= size_ - n);
+  // Takes the present size of the file, but at least `least`.
+  absl::Status Extend(uint64_t least) {
+    LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file_->Size());
+    size_ = std::max(size, least);
+    return absl::OkStatus();
+  }
+
+  // Makes the next call read the file again.
+  void Forget() {
+    window_size_ = large_capacity_ = 0;
+    next_window_bytes_ = kMinWindowBytes;
+    large_.reset();
+  }
+
+  // Returns the `n` bytes at `offset`, or fewer if the file ends before. A
+  // writer may have cut off preallocated space since the size was taken. The
+  // bytes are valid until the next call. Requires: offset <= size().
+  absl::StatusOr<std::string_view> GetUpTo(uint64_t offset, uint64_t n) {
+    n = std::min(n, size_ - offset);
+    if (n == 0) return std::string_view();
     if (InWindow(offset, n)) return FromWindow(offset, n);
     if (n > kWindowBytes) return GetLarge(offset, n);
     window_size_ = 0;  // In case the read fails.
     const size_t want =
-        static_cast<size_t>(std::min<uint64_t>(kWindowBytes, size_ - offset));
-    LISSOM_RETURN_IF_ERROR(Read(offset, want, window_.get()));
+        std::clamp<uint64_t>(next_window_bytes_, n, size_ - offset);
+    next_window_bytes_ = std::min(2 * next_window_bytes_, kWindowBytes);
+    if (window_.size() < want) window_ = std::vector<char>(want);
+    LISSOM_ASSIGN_OR_RETURN(window_size_, Read(offset, want, window_.data()));
     window_offset_ = offset;
-    window_size_ = want;
-    return FromWindow(offset, n);
+    return FromWindow(offset, std::min<uint64_t>(n, window_size_));
+  }
+
+  // Like GetUpTo, but fewer bytes are an error. Requires: size() covers them.
+  absl::StatusOr<std::string_view> Get(uint64_t offset, size_t n) {
+    LISSOM_DCHECK(n <= size_ && offset <= size_ - n);
+    return RequireAll(GetUpTo(offset, n), offset, n);
   }
 
   // Like Get, but does not move the window, so views into the window stay
   // valid.
   absl::StatusOr<std::string_view> GetAside(uint64_t offset, size_t n) {
     if (InWindow(offset, n)) return FromWindow(offset, n);
-    return GetLarge(offset, n);
+    return RequireAll(GetLarge(offset, n), offset, n);
   }
 
  private:
@@ -73,7 +99,7 @@ class FileView {
            n <= window_size_ - (offset - window_offset_);
   }
   std::string_view FromWindow(uint64_t offset, size_t n) const {
-    return {window_.get() + (offset - window_offset_), n};
+    return {window_.data() + (offset - window_offset_), n};
   }
 
   absl::StatusOr<std::string_view> GetLarge(uint64_t offset, size_t n) {
@@ -97,28 +123,43 @@ class FileView {
           n, window_size_ - static_cast<size_t>(offset - window_offset_));
       std::memcpy(large_.get(), FromWindow(offset, have).data(), have);
     }
-    LISSOM_RETURN_IF_ERROR(Read(offset + have, n - have, large_.get() + have));
-    return std::string_view(large_.get(), n);
+    LISSOM_ASSIGN_OR_RETURN(const size_t got,
+                            Read(offset + have, n - have, large_.get() + have));
+    return std::string_view(large_.get(), have + got);
   }
 
-  absl::Status Read(uint64_t offset, size_t n, char* to) {
+  // Returns how many bytes it has read. They are fewer than `n` only if the
+  // file has become shorter.
+  absl::StatusOr<size_t> Read(uint64_t offset, size_t n, char* to) {
     LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
                             file_->Read(offset, n, to, context_));
     if (got.size() != n) {
-      return CorruptionError(path_, offset + got.size(),
-                             "the file shrank while it was read");
+      LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file_->Size());
+      if (size >= offset + n) {
+        return CorruptionError(path_, offset + got.size(), "a read was short");
+      }
     }
-    if (got.data() != to) std::memmove(to, got.data(), n);
-    return absl::OkStatus();
+    if (!got.empty() && got.data() != to) {
+      std::memmove(to, got.data(), got.size());
+    }
+    return got.size();
+  }
+
+  absl::StatusOr<std::string_view> RequireAll(
+      absl::StatusOr<std::string_view> got, uint64_t offset, size_t n) const {
+    if (!got.ok() || got->size() == n) return got;
+    return CorruptionError(path_, offset + got->size(),
+                           "the file shrank while it was read");
   }
 
   std::unique_ptr<RandomAccessFile> file_;
   std::string path_;
   uint64_t size_;
   IoContext context_;
-  std::unique_ptr<char[]> window_;
+  std::vector<char> window_;
   uint64_t window_offset_ = 0;
   size_t window_size_ = 0;
+  size_t next_window_bytes_ = kMinWindowBytes;
   std::unique_ptr<char[]> large_;
   size_t large_capacity_ = 0;
 };
@@ -133,8 +174,11 @@ struct LogReader::Rep {
   uint64_t offset;  // Of the next record.
   uint64_t chain;
   std::optional<SyncMark> mark;
-  std::optional<SyncMark> record_mark;
-  uint64_t record_keyless = 0;
+  // The last record that Peek has returned.
+  LogBody last_body;
+  uint64_t last_size = 0;
+  uint64_t last_checksum = 0;
+  bool has_rest = false;
   bool ended = false;
   uint64_t scanned_records = 0;
   uint64_t skip_cost = 0;  // What FindNextRecord has used of its budget.
@@ -154,6 +198,7 @@ struct LogReader::Rep {
   absl::StatusOr<std::optional<uint64_t>> RecordSizeAt(uint64_t at);
   bool Verify(uint64_t at, std::string_view record, uint64_t* checksum) const;
   absl::Status Parse(uint64_t at, std::string_view record, LogBody* body) const;
+  absl::StatusOr<bool> Decode();
 
   absl::StatusOr<uint64_t> EndOfNonZeros(uint64_t from);
   absl::Status Judge();
@@ -214,6 +259,27 @@ absl::Status LogReader::Rep::Parse(uint64_t at, std::string_view record,
       file.path(), at);
 }
 
+// Returns whether there is a valid record at `offset`, and if so makes it the
+// last one.
+absl::StatusOr<bool> LogReader::Rep::Decode() {
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
+                          file.GetUpTo(offset, kLogRecordHeaderBytes));
+  has_rest = head.find_first_not_of('\0') != std::string_view::npos;
+  if (head.size() < kLogRecordHeaderBytes) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size,
+                          RecordSizeAt(offset));
+  if (!size.has_value()) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
+                          file.GetUpTo(offset, *size));
+  if (bytes.size() < *size || !Verify(offset, bytes, &last_checksum)) {
+    return false;
+  }
+  LISSOM_RETURN_IF_ERROR(Parse(offset, bytes, &last_body));
+  last_size = *size;
+  has_rest = false;
+  return true;
+}
+
 // Returns the end of the last byte that is not zero, at or after `from`; `from`
 // if there are only zeros.
 absl::StatusOr<uint64_t> LogReader::Rep::EndOfNonZeros(uint64_t from) {
@@ -272,47 +338,50 @@ LogReader::~LogReader() = default;
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   FileView view(std::move(file), path, size, context);
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          view.Get(0, static_cast<size_t>(std::min<uint64_t>(
-                                          size, kMaxLogHeaderBytes))));
+                          view.GetUpTo(0, kMaxLogHeaderBytes));
   LISSOM_ASSIGN_OR_RETURN(const DecodedLogHeader header,
                           DecodeLogHeader(bytes, path, kind, number));
   return std::unique_ptr<LogReader>(
       new LogReader(std::make_unique<Rep>(std::move(view), header)));
 }
 
-void LogReader::SkipTo(uint64_t offset) {
-  rep_->offset = std::min(offset, rep_->file.size());
+bool LogReader::MoveTo(uint64_t offset) {
+  if (offset > rep_->file.size()) return false;
+  rep_->offset = offset;
+  return true;
+}
+
+absl::Status LogReader::Extend() { return rep_->file.Extend(rep_->offset); }
+
+absl::StatusOr<bool> LogReader::Peek(LogRecord* record) {
+  // A valid record never changes. Other bytes in the window may be out of date,
+  // so they are read once more.
+  for (bool is_fresh = !rep_->file.has_window();; is_fresh = true) {
+    LISSOM_ASSIGN_OR_RETURN(const bool found, rep_->Decode());
+    if (found) break;
+    rep_->file.Forget();
+    if (is_fresh) return false;
+  }
+  *record = rep_->last_body.record;
+  return true;
+}
+
+void LogReader::Advance() {
+  Rep& rep = *rep_;
+  rep.offset += rep.last_size;
+  rep.chain = ExtendLogChain(rep.chain, rep.last_checksum);
+  if (rep.last_body.mark > rep.mark) rep.mark = rep.last_body.mark;
 }
 
 absl::StatusOr<bool> LogReader::Next(LogRecord* record) {
-  Rep& rep = *rep_;
-  if (rep.ended) return false;
-  // Move the window if the next header is not in it.
-  if (rep.file.size() - rep.offset >= kLogRecordHeaderBytes) {
-    LISSOM_RETURN_IF_ERROR(
-        rep.file.Get(rep.offset, kLogRecordHeaderBytes).status());
+  if (rep_->ended) return false;
+  LISSOM_ASSIGN_OR_RETURN(const bool found, Peek(record));
+  if (found) {
+    Advance();
+  } else {
+    LISSOM_RETURN_IF_ERROR(rep_->Judge());
   }
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size,
-                          rep.RecordSizeAt(rep.offset));
-  if (size.has_value()) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::string_view bytes,
-        rep.file.Get(rep.offset, static_cast<size_t>(*size)));
-    uint64_t checksum;
-    if (rep.Verify(rep.offset, bytes, &checksum)) {
-      LogBody body;
-      LISSOM_RETURN_IF_ERROR(rep.Parse(rep.offset, bytes, &body));
-      rep.offset += *size;
-      rep.chain = ExtendLogChain(rep.chain, checksum);
-      if (body.mark > rep.mark) rep.mark = body.mark;
-      rep.record_mark = body.mark;
-      rep.record_keyless = body.keyless;
-      *record = body.record;
-      return true;
-    }
-  }
-  LISSOM_RETURN_IF_ERROR(rep.Judge());
-  return false;
+  return found;
 }
 
 // Checks whether there is a record at `at`, where a tag word was found. Returns
@@ -491,16 +560,53 @@ absl::StatusOr<bool> LogReader::MayBeTorn() {
   return rep.MayLackBytes(at, size);
 }
 
+absl::StatusOr<bool> LogReader::IsCompleteNow() {
+  LISSOM_RETURN_IF_ERROR(Extend());
+  LogRecord record;
+  return Peek(&record);
+}
+
+absl::Status LogReader::CheckRest(Proof proof) {
+  if (!has_rest()) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(const bool complete, IsCompleteNow());
+  if (complete) return absl::OkStatus();
+  absl::Status status = SearchRest(proof);
+  if (status.ok()) return status;
+  // The writer may have finished this record and later ones during the search.
+  LISSOM_ASSIGN_OR_RETURN(const bool finished, IsCompleteNow());
+  return finished ? absl::OkStatus() : status;
+}
+
+absl::Status LogReader::SearchRest(Proof proof) {
+  LISSOM_RETURN_IF_ERROR(rep_->Judge());
+  uint64_t largest_ordinal = 0;
+  bool any_record = false;
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<SyncMark> later_mark,
+                          ScanForMark(&largest_ordinal, &any_record));
+  if (proof == Proof::kLaterRecord
+          ? any_record
+          : later_mark > SyncMark{header().number, offset()}) {
+    return CorruptionError(path(), offset(),
+                           "a record is corrupt, and there are later ones");
+  }
+  if (proof == Proof::kLaterRecord) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(const bool may_be_torn, MayBeTorn());
+  return may_be_torn ? absl::OkStatus()
+                     : CorruptionError(path(), offset(), "a record is corrupt");
+}
+
 const LogHeader& LogReader::header() const { return rep_->header.header; }
+const std::string& LogReader::path() const { return rep_->file.path(); }
+bool LogReader::has_rest() const { return rep_->has_rest; }
 const LogReader::End& LogReader::end() const {
   LISSOM_DCHECK(rep_->ended);
   return rep_->end;
 }
 std::optional<SyncMark> LogReader::mark() const { return rep_->mark; }
 std::optional<SyncMark> LogReader::record_mark() const {
-  return rep_->record_mark;
+  return rep_->last_body.mark;
 }
-uint64_t LogReader::record_keyless() const { return rep_->record_keyless; }
+uint64_t LogReader::record_keyless() const { return rep_->last_body.keyless; }
 uint64_t LogReader::scanned_records() const { return rep_->scanned_records; }
 uint64_t LogReader::chain_hash() const { return rep_->chain; }
 uint64_t LogReader::offset() const { return rep_->offset; }

@@ -1,13 +1,20 @@
 // LogReader reads the records of one log in order, and finds out where and how
-// they end.
+// they end. A log that no longer changes is read with Next:
 //
 //   Open; Next until it returns false; then end(), and ScanForMark() if
 //   anything follows the last record
 //
-// It does not decide whether an invalid end is accepted as a torn tail. That
-// depends on all logs together and on the recovery mode (db/open).
-// Memory: one record and a read buffer. A length that goes beyond the end of
-// the file makes a record invalid; no memory is allocated for it.
+// A log that another thread or process is still appending to is read with Peek.
+// Peek does not examine the space after the last record, so its cost depends
+// only on the records that it returns:
+//
+//   Open; MoveTo; Peek, Advance, Peek ... false; later: Extend, Peek ...
+//
+// The reader does not decide whether an invalid end is accepted as a torn tail.
+// That depends on all logs together and on the recovery mode (db/open).
+// Memory: one record, and a read buffer of up to 256 KiB. A length that goes
+// beyond the end of the file makes a record invalid; no memory is allocated for
+// it.
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_WAL_LOG_READER_H_
 #define LISSOM_DB_WAL_LOG_READER_H_
@@ -36,17 +43,40 @@ class LogReader {
   ~LogReader();
 
   const LogHeader& header() const;
+  const std::string& path() const;
 
-  // Leaves out the records before `offset`. chain_hash means nothing then.
-  // Requires: Next was not called yet.
-  void SkipTo(uint64_t offset);
+  // Leaves out the records before `offset`, so chain_hash means nothing
+  // afterwards. False: the file is shorter. Requires: a record ends there.
+  bool MoveTo(uint64_t offset);
 
-  // Returns true and the next record, or false at the end, whatever the end
-  // looks like. The views in the record live until the next call.
+  // Returns true and the record at offset(), or false if there is no valid one
+  // within the size that the file had at Open or Extend. The views in the
+  // record live until the next call that reads the file.
   // An I/O error is returned as an error, never as an end. kUnimplemented: the
   // record has an unknown field that must not be skipped. kDataLoss: the
-  // checksum of the record is right, but its fields are malformed. No power cut
-  // produces such a record.
+  // checksum of the record is right, but its fields are malformed. No power
+  // loss produces such a record.
+  absl::StatusOr<bool> Peek(LogRecord* record);
+  // Moves behind that record. Requires: the last Peek returned true.
+  void Advance();
+  // Lets Peek see what was appended to the file since Open.
+  absl::Status Extend();
+
+  // Did the last Peek return false, and find other bytes than zeros?
+  bool has_rest() const;
+  // What proves that invalid bytes are corrupt, and not an unfinished record.
+  enum class Proof {
+    // A later record says that they were durable, or no crash leaves such
+    // bytes.
+    kAsInRecovery,
+    kLaterRecord,  // Any later record. Power loss can leave these, too.
+  };
+  // Call this after Peek returned false. kDataLoss: the log is corrupt at
+  // offset(). Cost: none without has_rest; else it may read the remaining file.
+  absl::Status CheckRest(Proof proof);
+
+  // Peek and Advance in one call. If it returns false, the log has ended,
+  // whatever the end looks like, and the reader has examined that end.
   absl::StatusOr<bool> Next(LogRecord* record);
 
   // How the records end. Requires: Next returned false.
@@ -91,7 +121,7 @@ class LogReader {
 
   // The largest mark in the records that Next returned.
   std::optional<SyncMark> mark() const;
-  // The mark in the last record that Next returned, if it has one.
+  // The mark in the last record that Next or Peek returned, if it has one.
   std::optional<SyncMark> record_mark() const;
   uint64_t record_keyless() const;  // Its LogBody::keyless.
   uint64_t chain_hash() const;      // Of the records that Next returned.
@@ -102,6 +132,9 @@ class LogReader {
  private:
   struct Rep;
   explicit LogReader(std::unique_ptr<Rep> rep);
+  absl::StatusOr<bool> IsCompleteNow();
+  absl::Status SearchRest(Proof proof);
+
   std::unique_ptr<Rep> rep_;
 };
 
