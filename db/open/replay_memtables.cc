@@ -74,7 +74,7 @@ absl::StatusOr<FamilySources> SourcesOfFamilies(
 
 ReplayMemtables::ReplayMemtables(const ManifestState& manifest,
                                  const FamilySources& sources)
-    : last_family_(manifest.may_be_copy ? UINT32_MAX : manifest.last_family) {
+    : last_family_(LastFamilyInLogs(manifest)) {
   for (const auto& [id, source] : sources) {
     families_[id] = {.source = source,
                      .flushed = FlushedSequence(manifest, id)};
@@ -106,24 +106,15 @@ void ReplayMemtables::AddChange(Family& family, const BatchEntry& change,
 
 absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
                                   Features* features) {
-  LISSOM_ASSIGN_OR_RETURN(const Features used, FeaturesOfBatch(batch));
-  *features |= used;
-  SequenceNumber sequence = first;
-  return ForEachEntry(batch, [&](const BatchEntry& change) {
-    if (change.family > last_family_) {
-      return absl::InvalidArgumentError(
-          "write batch: it changes a column family that never existed");
-    }
+  const auto add = [&](const BatchEntry& change, SequenceNumber sequence) {
     // Memtables are sealed between two batches. So the tables have the whole
     // batch or nothing of it.
     const auto found = families_.find(change.family);
-    if (found != families_.end() && first > found->second.flushed &&
-        change.kind != EntryKind::kIngestMarker) {
+    if (found != families_.end() && first > found->second.flushed) {
       AddChange(found->second, change, sequence);
     }
-    ++sequence;
-    return absl::OkStatus();
-  });
+  };
+  return ForEachReplayedChange(batch, first, last_family_, features, add);
 }
 
 std::vector<ReplayMemtables::Family*> ReplayMemtables::Largest(size_t bytes) {

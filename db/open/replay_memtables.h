@@ -29,6 +29,7 @@
 #include "db/memtable/memtable.h"
 #include "db/version/manifest.h"
 #include "db/version/version_builder.h"
+#include "util/status_macros.h"
 
 namespace lissom {
 
@@ -48,6 +49,34 @@ Ref<Memtable> NewReplayMemtable(const TableSource& source);
 // Adds a change of any kind that memtables have.
 void InsertReplayed(const BatchEntry& change, SequenceNumber sequence,
                     Memtable& memtable);
+
+// Returns the largest id of a column family that the WALs may mention. The WALs
+// in a copy of live files may be newer than its manifest.
+inline uint32_t LastFamilyInLogs(const ManifestState& manifest) {
+  return manifest.may_be_copy ? UINT32_MAX : manifest.last_family;
+}
+
+// Calls visit(change, sequence) for each change of a batch that belongs in a
+// memtable, and adds the features that the batch needs to *features.
+// kInvalidArgument: the batch is malformed, or it changes a column family with
+// an id above `last_family`.
+template <typename Visit>
+absl::Status ForEachReplayedChange(std::string_view batch, SequenceNumber first,
+                                   uint32_t last_family, Features* features,
+                                   Visit visit) {
+  LISSOM_ASSIGN_OR_RETURN(const Features used, FeaturesOfBatch(batch));
+  *features |= used;
+  SequenceNumber sequence = first;
+  return ForEachEntry(batch, [&](const BatchEntry& change) {
+    if (change.family > last_family) {
+      return absl::InvalidArgumentError(
+          "write batch: it changes a column family that never existed");
+    }
+    if (change.kind != EntryKind::kIngestMarker) visit(change, sequence);
+    ++sequence;
+    return absl::OkStatus();
+  });
+}
 
 class ReplayMemtables {
  public:

@@ -42,15 +42,6 @@ Ref<Memtable> SliceOf(const Memtable& memtable, const TableSource& source,
   return slice;
 }
 
-FollowedMemtables::FollowedMemtables(
-    const std::vector<Ref<const Memtable>>& memtables, SequenceNumber flushed)
-    : last_(flushed) {
-  for (auto it = memtables.rbegin(); it != memtables.rend(); ++it) {
-    parts_.push_back({.memtable = *it, .first = last_ + 1});
-    last_ = std::max(last_, (*it)->largest_sequence());
-  }
-}
-
 std::vector<Ref<const Memtable>> FollowedMemtables::NewestFirst() const {
   std::vector<Ref<const Memtable>> memtables;
   memtables.reserve(parts_.size());

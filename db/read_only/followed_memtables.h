@@ -28,15 +28,11 @@ Ref<Memtable> SliceOf(const Memtable& memtable, const TableSource& source,
 
 class FollowedMemtables {
  public:
-  FollowedMemtables() = default;
-  // `memtables` are newest first, and have only changes after `flushed`.
-  // Nothing is added to them.
-  FollowedMemtables(const std::vector<Ref<const Memtable>>& memtables,
-                    SequenceNumber flushed);
-
   std::vector<Ref<const Memtable>> NewestFirst() const;
   // Will changes be added to the newest memtable?
   bool is_growing() const { return static_cast<bool>(active_); }
+  // Makes later changes go to a new memtable.
+  void Seal() { active_ = nullptr; }
 
   // Call this before Add. Begins a memtable if the next change, which is in the
   // log with this number, needs one. True: it has done so.

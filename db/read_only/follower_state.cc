@@ -4,7 +4,6 @@
 #include <string>
 
 #include "db/open/data_files.h"
-#include "db/open/table_keeper.h"
 #include "db/read_only/followed_memtables.h"
 
 namespace lissom {
@@ -45,7 +44,6 @@ ReadOnlyState FollowerState::ToCopy() const {
   }
   state.unreadable = unreadable;
   state.last_sequence = last_sequence;
-  state.logs = logs;
   state.files = BesideWriterFiles::WithKeptTables(files, kept);
   state.manifest = *manifest;
   return state;

@@ -14,8 +14,10 @@
 #include <vector>
 
 #include "db/family/family.h"
-#include "db/open/read_only_state.h"
+#include "db/open/beside_writer_files.h"
 #include "db/read/shown_state.h"
+#include "db/read_only/table_keeper.h"
+#include "db/version/manifest.h"
 
 namespace lissom {
 
@@ -31,6 +33,21 @@ struct ShownFamilies {
   std::vector<std::shared_ptr<Family>> by_id;
   std::map<std::string_view, size_t> index_by_name;
   std::vector<std::weak_ptr<Family>> dropped;  // Handles may still exist.
+};
+
+// A column family that the options do not fit. It has no tree.
+struct UnreadableFamily {
+  VersionEdit::Family family;
+  absl::Status reason;
+};
+
+// The state for a checkpoint or a backup. It is also the default family's tree.
+struct ReadOnlyState : ReadOnlyTree {
+  std::vector<ReadOnlyTree> families;  // By id, without the default one.
+  std::vector<UnreadableFamily> unreadable;
+  SequenceNumber last_sequence = 0;
+  std::shared_ptr<BesideWriterFiles> files;
+  ManifestState manifest;
 };
 
 class FollowerState final : public ShownState {
@@ -49,9 +66,11 @@ class FollowerState final : public ShownState {
   std::shared_ptr<const ShownTrees> trees;
   std::shared_ptr<const ShownFamilies> families;
   std::vector<UnreadableFamily> unreadable;
-  std::shared_ptr<const ManifestState> manifest;  // As in ReadOnlyState.
-  std::shared_ptr<BesideWriterFiles> files;
-  ReadOnlyState::Logs logs;
+  // Without its tables, and with the features that the WALs need.
+  std::shared_ptr<const ManifestState> manifest;
+  std::shared_ptr<BesideWriterFiles> files;  // The file system of the sources.
+  uint64_t wal_files = 0;
+  uint64_t wal_bytes = 0;  // Without preallocated bytes.
 };
 
 }  // namespace lissom

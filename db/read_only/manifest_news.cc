@@ -19,11 +19,12 @@ absl::StatusOr<std::optional<ManifestNews>> ReadOtherManifest(
     const ManifestState& known) {
   BesideWriterFiles frozen(files);
   LISSOM_ASSIGN_OR_RETURN(ManifestState state, ReadManifest(frozen, directory));
-  if (state.database_id != known.database_id ||
-      state.comparator != known.comparator ||
-      state.min_log_number < known.min_log_number ||
-      state.flushed_sequence < known.flushed_sequence ||
-      state.last_sequence < known.last_sequence) {
+  if (known.manifest_number != 0 &&
+      (state.database_id != known.database_id ||
+       state.comparator != known.comparator ||
+       state.min_log_number < known.min_log_number ||
+       state.flushed_sequence < known.flushed_sequence ||
+       state.last_sequence < known.last_sequence)) {
     return ReplacedDatabaseError(directory);
   }
   ManifestNews news{.state = std::move(state), .is_whole = true};
@@ -99,6 +100,9 @@ absl::Status ReplacedDatabaseError(const std::string& directory) {
 absl::StatusOr<std::optional<ManifestNews>> ReadManifestNews(
     const std::shared_ptr<FileSystem>& files, const std::string& directory,
     const ManifestState& known) {
+  if (known.manifest_number == 0) {
+    return ReadOtherManifest(files, directory, known);
+  }
   const absl::StatusOr<uint64_t> number = ReadCurrent(*files, directory);
   if (IsMissingFile(number.status())) return ReplacedDatabaseError(directory);
   LISSOM_RETURN_IF_ERROR(number.status());
@@ -109,7 +113,7 @@ absl::StatusOr<std::optional<ManifestNews>> ReadManifestNews(
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<LogReader> tail,
       LogReader::Open(*files, ManifestFileName(directory, *number),
-                    LogKind::kManifest, *number));
+                      LogKind::kManifest, *number));
   if (tail->header().id != known.manifest_id) {
     return ReadOtherManifest(files, directory, known);
   }

@@ -25,8 +25,8 @@ struct ManifestNews {
   std::vector<VersionEdit::NewTable> added = {};
 };
 
-// `known` comes from ReadManifest or from this function; its tables do not
-// matter. nullopt: nothing is new. The errors are those of ReadManifest, and
+// `known` comes from this function, or is empty if nothing was read yet.
+// nullopt: nothing is new. The errors are those of ReadManifest, and
 // ReplacedDatabaseError.
 absl::StatusOr<std::optional<ManifestNews>> ReadManifestNews(
     const std::shared_ptr<FileSystem>& files, const std::string& directory,

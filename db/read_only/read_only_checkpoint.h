@@ -24,7 +24,7 @@
 
 #include "absl/status/status.h"
 #include "db/backup/frozen_db.h"
-#include "db/open/read_only_state.h"
+#include "db/read_only/follower_state.h"
 #include "lissom/options.h"
 
 namespace lissom {

@@ -9,6 +9,7 @@
 #include "db/backup/checkpoint.h"
 #include "db/core/db_metrics.h"
 #include "db/metrics/properties.h"
+#include "db/open/beside_writer.h"
 #include "db/open/data_files.h"
 #include "db/open/mapped_tables.h"
 #include "db/open/open.h"
@@ -16,7 +17,6 @@
 #include "db/open/paths.h"
 #include "db/open/recovery.h"
 #include "db/open/resources.h"
-#include "db/open/table_keeper.h"
 #include "db/options/family_options.h"
 #include "db/read_only/read_only_checkpoint.h"
 #include "db/version/version_set.h"
@@ -121,7 +121,7 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
   NormalizeExpiry(options);
   if (options.info_log == nullptr) options.info_log = std::make_shared<NoLog>();
   // Read all files from this directory, even if another one takes its place. If
-  // it cannot be opened, LoadReadOnlyState returns the reason.
+  // it cannot be opened, StateFollower returns the reason.
   if (auto opened = options.file_system->OpenDirectory(path);
       opened.ok() && *opened != nullptr) {
     options.file_system = *std::move(opened);
@@ -143,12 +143,9 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
   deps.limits.follows_cache = true;
   deps.limits.other_files = 1;  // The directory.
   deps.recovery_mode = options.wal_recovery_mode;
-  LISSOM_ASSIGN_OR_RETURN(ReadOnlyState state, LoadReadOnlyState(deps));
-  LogQuietly(*options.info_log, LogLevel::kInfo, "opened read-only ", path,
-             ": ", state.version->TableCount(),
-             " tables, last sequence number ", state.last_sequence);
-  return DbCore::Share(
-      new ReadOnlyDb(given, options, std::move(deps), std::move(state)));
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<StateFollower> follower,
+                          StateFollower::Open(deps));
+  return DbCore::Share(new ReadOnlyDb(given, options, std::move(follower)));
 }
 
 absl::StatusOr<std::vector<std::string>> ListFamilies(
@@ -157,6 +154,7 @@ absl::StatusOr<std::vector<std::string>> ListFamilies(
   LISSOM_RETURN_IF_ERROR(CheckPath(path));
   const std::shared_ptr<FileSystem> files = WithDescriptorRetries(
       given.file_system == nullptr ? FileSystem::Posix() : given.file_system);
+  LISSOM_RETURN_IF_ERROR(CheckHasDatabase(*files, path));
   LISSOM_ASSIGN_OR_RETURN(const ManifestState state, LoadManifest(files, path));
   std::vector<std::string> names = {std::string(kDefaultFamilyName)};
   for (const VersionEdit::Family& family : state.families) {
@@ -166,22 +164,25 @@ absl::StatusOr<std::vector<std::string>> ListFamilies(
 }
 
 ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
-                       ReadOnlyDeps deps, ReadOnlyState state)
+                       std::unique_ptr<StateFollower> follower)
     : DbCore(OpenMark::Users::kChildrenToo),
       given_(given),
       options_(options),
       has_machine_files_(given.file_system == nullptr),
-      source_(state.source),
+      source_(follower->default_source()),
       metrics_(options.statistics_level, *options.clock),
       log_(options.info_log),
       snapshots_(std::make_shared<SnapshotList>(
           visible_, OpenMark::Users::kChildrenToo, options.clock)),
-      own_reader_(NewReader(state, options)),
-      follower_(std::move(deps), std::move(state),
-                [this] { return closed(); }) {
+      follower_(std::move(follower)) {
+  Ref<FollowerState> first = follower_->Show();
+  const ShownTree& tree = *first->TreeOf(0);
+  LogQuietly(*log_, LogLevel::kInfo, "opened read-only ", source_->directory,
+             ": ", tree.version->TableCount(), " tables, last sequence number ",
+             first->last_sequence);
+  own_reader_ = NewReader(tree, options);
   reader_ = own_reader_.get();
   default_family()->Borrow(reader_);
-  Ref<FollowerState> first = follower_.Show();
   first->families = FamiliesOf(*first, nullptr);
   snapshots_->eras().Follow(ExpiredTimesOf(*first->manifest));
   Show(first);
@@ -227,13 +228,13 @@ std::unique_ptr<Reader> ReadOnlyDb::NewReader(
 
 absl::Status ReadOnlyDb::CatchUp() {
   MutexLock lock(catch_up_mu_);
-  const absl::Status status = follower_.Advance();
+  const absl::Status status = follower_->Advance([this] { return closed(); });
   // After Close the owner may have removed the files.
   if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(status);
   {
     const Ref<const FollowerState> before = State();
-    Ref<FollowerState> next = follower_.Show();
+    Ref<FollowerState> next = follower_->Show();
     next->families = before->families;
     if (next->manifest != before->manifest) {
       LISSOM_RETURN_IF_ERROR(CheckMergeOperators(*before, next));
@@ -284,10 +285,10 @@ absl::Status ReadOnlyDb::CheckMergeOperators(const FollowerState& before,
       return shown->id == family.id && !shown->is_handed_out.load();
     };
     if (std::ranges::none_of(before.families->by_id, is_unused)) return status;
-    follower_.LeaveOut({family, std::move(status)});
+    follower_->LeaveOut({family, std::move(status)});
     has_left_out = true;
   }
-  if (has_left_out) next = follower_.Show();
+  if (has_left_out) next = follower_->Show();
   return absl::OkStatus();
 }
 
@@ -434,9 +435,9 @@ Metrics ReadOnlyDb::GaugesOf(const FollowerState& state, const Family* family) {
     metrics.open_iterators += other->reader().open_iterators();
   }
   metrics.live_versions = state.trees->size();
-  metrics.min_log_number = state.logs.least;
-  metrics.wal_files = state.logs.files;
-  metrics.wal_file_bytes = state.logs.bytes;
+  metrics.min_log_number = state.manifest->min_log_number;
+  metrics.wal_files = state.wal_files;
+  metrics.wal_file_bytes = state.wal_bytes;
   metrics.indexed_batch_bytes = batch_bytes()->load(std::memory_order_relaxed);
   return metrics;
 }
@@ -528,7 +529,11 @@ absl::Status ReadOnlyDb::VerifyChecksums() {
 
 absl::Status ReadOnlyDb::VerifyFiles() {
   if (closed()) return ClosedError();
-  LISSOM_RETURN_IF_ERROR(ReadPresentManifest().status());
+  // The manifest that was valid at the open may have been removed.
+  const auto present_manifest = [this] {
+    return LoadManifest(options_.file_system, source_->directory);
+  };
+  LISSOM_RETURN_IF_ERROR(present_manifest().status());
   std::set<uint64_t> gone;
   LISSOM_RETURN_IF_ERROR(reader_->VerifyTables(&gone));
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
@@ -539,26 +544,13 @@ absl::Status ReadOnlyDb::VerifyFiles() {
   // The writer has read every table that it has replaced, so a replaced table
   // needs no check. But a missing table that the manifest still names was not
   // replaced.
-  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, ReadPresentManifest());
+  LISSOM_ASSIGN_OR_RETURN(const ManifestState state, present_manifest());
   for (const DataFile& named : DataFilesOf(state.tables)) {
     if (gone.contains(named.number)) {
       return GoneFileError(named.PathIn(source_->directory));
     }
   }
   return absl::OkStatus();
-}
-
-// Reads the manifest that is valid now. The one that was valid at the open may
-// have been removed.
-absl::StatusOr<ManifestState> ReadOnlyDb::ReadPresentManifest() const {
-  // The writer may remove the manifest while it is being opened here.
-  constexpr int kAttempts = 10;
-  absl::StatusOr<ManifestState> state;
-  for (int i = 0; i < kAttempts; ++i) {
-    state = ReadManifest(*source_->file_system, source_->directory);
-    if (!IsMissingFile(state.status())) break;
-  }
-  return state;
 }
 
 absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(

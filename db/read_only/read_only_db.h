@@ -30,7 +30,6 @@
 #include "absl/status/statusor.h"
 #include "db/core/db_core.h"
 #include "db/metrics/metrics_recorder.h"
-#include "db/open/read_only_state.h"
 #include "db/options/given_options.h"
 #include "db/options/saved_options.h"
 #include "db/read/reader.h"
@@ -55,9 +54,9 @@ absl::StatusOr<std::vector<std::string>> ListFamilies(const Options& options,
 
 class ReadOnlyDb final : public DbCore {
  public:
-  // `options.info_log` is set. `state` was loaded with `deps`.
-  ReadOnlyDb(const Options& given, const Options& options, ReadOnlyDeps deps,
-             ReadOnlyState state);
+  // Requires: `options.info_log` is set.
+  ReadOnlyDb(const Options& given, const Options& options,
+             std::unique_ptr<StateFollower> follower);
   ~ReadOnlyDb() override;
 
   absl::Status Close() override;
@@ -147,7 +146,6 @@ class ReadOnlyDb final : public DbCore {
   // The same without what the MetricsRecorder has.
   Metrics GaugesOf(const FollowerState& state, const Family* family);
   absl::Status VerifyFiles();
-  absl::StatusOr<ManifestState> ReadPresentManifest() const;
 
   const GivenOptions given_;
   const Options options_;
@@ -165,7 +163,8 @@ class ReadOnlyDb final : public DbCore {
   std::atomic<int> closing_{0};
   std::unique_ptr<Reader> own_reader_;  // reader_ points to it.
   Mutex catch_up_mu_;  // Held during I/O. Only CatchUp takes it.
-  StateFollower follower_ ABSL_GUARDED_BY(catch_up_mu_);
+  const std::unique_ptr<StateFollower> follower_
+      ABSL_PT_GUARDED_BY(catch_up_mu_);
 };
 
 }  // namespace lissom

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
-#include "db/open/data_files.h"
-#include "db/open/log_replay.h"
+#include "db/open/beside_writer.h"
+#include "db/open/recovery.h"
 #include "db/version/version_builder.h"
 #include "util/error.h"
 #include "util/status_macros.h"
@@ -17,37 +17,38 @@
 namespace lissom {
 namespace {
 
-bool HaveSameFamilies(const ManifestState& a, const ManifestState& b) {
-  return a.last_family == b.last_family && a.families == b.families;
-}
-
 absl::Status RecordError(const LogReader& tail, std::string_view what) {
   return CorruptionError(tail.path(), tail.offset(), what);
 }
 
 }  // namespace
 
-StateFollower::StateFollower(ReadOnlyDeps deps, ReadOnlyState state,
-                             std::function<bool()> cancelled)
-    : deps_(std::move(deps)),
-      cancelled_(std::move(cancelled)),
-      files_(state.files),
-      keeper_(state.keeper),
-      manifest_(
-          std::make_shared<const ManifestState>(std::move(state.manifest))),
-      unreadable_(std::move(state.unreadable)),
-      position_(state.position),
-      log_bytes_(std::move(state.log_bytes)),
-      is_torn_(state.is_torn),
-      logged_(state.last_sequence) {
-  const auto add = [this](ReadOnlyTree& tree) {
-    const uint32_t id = tree.source->family;
-    trees_[id].memtables = FollowedMemtables(std::exchange(tree.memtables, {}),
-                                             FlushedSequence(*manifest_, id));
-    trees_[id].tables = std::move(tree);
-  };
-  add(state);
-  for (ReadOnlyTree& tree : state.families) add(tree);
+StateFollower::StateFollower(const ReadOnlyDeps& deps)
+    : deps_(deps),
+      files_(std::make_shared<BesideWriterFiles>(deps.file_system)),
+      source_(std::make_shared<const TableSource>(TableSource{
+          .file_system = files_,
+          .directory = deps.directory,
+          .order = deps.order,
+          .cache = deps.cache,
+          .open_tables = std::make_shared<OpenTables>(deps.limits, deps.cache),
+          .family_caches = deps.family_caches})),
+      keeper_(deps.open_tables, deps.limits) {}
+
+absl::StatusOr<std::unique_ptr<StateFollower>> StateFollower::Open(
+    const ReadOnlyDeps& deps) {
+  LISSOM_RETURN_IF_ERROR(CheckHasDatabase(*deps.file_system, deps.directory));
+  std::unique_ptr<StateFollower> follower;
+  LISSOM_RETURN_IF_ERROR(RetryBesideWriter([&] {
+    // ReplayLogs cannot continue, so each attempt starts from nothing.
+    follower.reset(new StateFollower(deps));
+    return follower->RunRound([] { return false; });
+  }));
+  return follower;
+}
+
+absl::Status StateFollower::Advance(Cancelled cancelled) {
+  return RetryBesideWriter([&] { return RunRound(cancelled); });
 }
 
 Ref<FollowerState> StateFollower::Show() {
@@ -70,15 +71,19 @@ Ref<FollowerState> StateFollower::Show() {
     }
     shown_ = std::move(all);
   }
+  if ((log_features_ & ~manifest_->features) != 0) {
+    auto manifest = std::make_shared<ManifestState>(*manifest_);
+    manifest->features |= log_features_;
+    manifest_ = std::move(manifest);
+  }
   Ref<FollowerState> state = MakeRef<FollowerState>();
   state->last_sequence = std::max(logged_, families_sequence_);
   state->trees = shown_;
   state->unreadable = unreadable_;
   state->manifest = manifest_;
   state->files = files_;
-  state->logs = {.least = manifest_->min_log_number,
-                 .files = log_bytes_.size()};
-  for (const auto& [number, bytes] : log_bytes_) state->logs.bytes += bytes;
+  state->wal_files = log_bytes_.size();
+  for (const auto& [number, bytes] : log_bytes_) state->wal_bytes += bytes;
   return state;
 }
 
@@ -90,92 +95,87 @@ void StateFollower::LeaveOut(UnreadableFamily unreadable) {
   shown_ = nullptr;
 }
 
-absl::Status StateFollower::Advance() {
-  constexpr int kRounds = 20;
-  absl::Status failure;
-  std::string last_failure;
-  for (int i = 0; i < kRounds; ++i) {
-    failure = RunRound();
-    if (!absl::IsDataLoss(failure) && !absl::IsUnavailable(failure) &&
-        !absl::IsFailedPrecondition(failure)) {
-      return failure;
-    }
-    // The writer makes an edit before it removes a file. So if the next round
-    // fails in the same way at the same place, the writer is not the cause.
-    std::string this_failure = absl::StrCat(Progress(), failure.message());
-    if (this_failure == last_failure) {
-      if (!IsMissingFile(failure) || absl::IsDataLoss(failure)) return failure;
-      return GoneFileError(DetailOf(failure).value_or(ErrorDetail{}).file);
-    }
-    last_failure = std::move(this_failure);
-  }
-  return absl::UnavailableError(absl::StrCat(
-      "the writer was faster than CatchUp; try again: ", failure.message()));
-}
-
-std::string StateFollower::Progress() const {
-  return absl::StrCat(manifest_->manifest_number, " ",
-                      manifest_->manifest_bytes, " ", logged_, " ");
-}
-
-absl::Status StateFollower::RunRound() {
-  if (cancelled_()) return ClosedError();
+absl::Status StateFollower::RunRound(Cancelled cancelled) {
+  if (cancelled()) return ClosedError();
+  const bool is_first = trees_.empty();
   LISSOM_ASSIGN_OR_RETURN(
       std::optional<ManifestNews> news,
       ReadManifestNews(deps_.file_system, deps_.directory, *manifest_));
-  LISSOM_SYNC_POINT("StateFollower:ManifestRead");
-  if (news.has_value()) LISSOM_RETURN_IF_ERROR(Adopt(*std::move(news)));
-  LISSOM_SYNC_POINT("StateFollower:TablesOpened");
+  LISSOM_SYNC_POINT("ReadOnly:ManifestRead");
+  if (news.has_value()) {
+    LISSOM_RETURN_IF_ERROR(
+        Adopt(*std::move(news), is_first ? deps_.threads : 1));
+  }
+  LISSOM_SYNC_POINT("ReadOnly:TablesOpened");
+  if (is_first) return ReplayAllLogs();
   const SequenceNumber before = logged_;
-  LISSOM_RETURN_IF_ERROR(ReadLogs());
-  if (logged_ == before) return absl::OkStatus();
-  // The new records may have come after a change of the families. Together with
-  // the old families they would be a state that never existed.
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::optional<ManifestNews> later,
-      ReadManifestNews(deps_.file_system, deps_.directory, *manifest_));
-  // Likewise, their values would seem to have expired without a new step.
-  if (later.has_value() && HasClockGoneBack(*manifest_, later->state)) {
-    return absl::UnavailableError("the writer's clock has gone back");
-  }
-  if (!later.has_value() || HaveSameFamilies(later->state, *manifest_)) {
-    return absl::OkStatus();
-  }
-  return absl::UnavailableError("the column families have changed");
+  LISSOM_RETURN_IF_ERROR(ReadNewRecords(cancelled));
+  return logged_ == before ? absl::OkStatus() : RereadManifest().status();
 }
 
 // --- The manifest -----------------------------------------------------------
 
+// Call this once the last record of a round has been written. Returns the
+// present manifest, without adopting it. kUnavailable: the records may depend
+// on its new edits. Together with the old families or merge operators, they
+// would be a state that never existed. If the writer's clock has gone back,
+// their values would seem to have expired.
+absl::StatusOr<std::shared_ptr<const ManifestState>>
+StateFollower::RereadManifest() const {
+  LISSOM_ASSIGN_OR_RETURN(
+      std::optional<ManifestNews> later,
+      ReadManifestNews(deps_.file_system, deps_.directory, *manifest_));
+  if (!later.has_value()) return manifest_;
+  ManifestState& now = later->state;
+  if (now.last_family == manifest_->last_family &&
+      now.families == manifest_->families &&
+      ExpiredTimesOf(now).newest() >= ExpiredTimesOf(*manifest_).newest()) {
+    return std::make_shared<const ManifestState>(std::move(now));
+  }
+  const std::string path =
+      ManifestFileName(deps_.directory, now.manifest_number);
+  return WithDetail(
+      absl::UnavailableError(absl::StrCat(
+          path, ": the column families have changed, or the writer's clock ",
+          "has gone back")),
+      {.file = path, .offset = now.manifest_bytes});
+}
+
 // Changes nothing unless it succeeds.
-absl::Status StateFollower::Adopt(ManifestNews news) {
+absl::Status StateFollower::Adopt(ManifestNews news, size_t threads) {
   const ManifestState& now = news.state;
+  LISSOM_RETURN_IF_ERROR(CheckComparator(now, deps_.order, deps_.directory));
   // The tables have all changes of the log that was being read.
-  const bool leaves_log = now.min_log_number > position_.number;
+  const bool leaves_log =
+      position_.number == 0 || now.min_log_number > position_.number;
   if (leaves_log && now.flushed_sequence < logged_) {
     return ReplacedDatabaseError(deps_.directory);
   }
   FamilyChanges changes = ChangesByFamily(news.removed, news.added);
   Trees changed;
-  LISSOM_RETURN_IF_ERROR(Prepare(news, {}, std::move(changes[0]), &changed));
+  LISSOM_RETURN_IF_ERROR(
+      Prepare(news, {}, deps_.order, std::move(changes[0]), &changed));
   std::vector<uint32_t> ids = {0};
   std::vector<UnreadableFamily> unreadable;
   for (const VersionEdit::Family& family : now.families) {
     if (family.id == 0) continue;
-    if (absl::Status status = CheckReadable(family); !status.ok()) {
-      unreadable.push_back({family, std::move(status)});
+    const absl::StatusOr<KeyOrder> order = OrderOf(family);
+    if (!order.ok()) {
+      unreadable.push_back({family, order.status()});
       continue;
     }
     ids.push_back(family.id);
     LISSOM_RETURN_IF_ERROR(
-        Prepare(news, family, std::move(changes[family.id]), &changed));
+        Prepare(news, family, *order, std::move(changes[family.id]), &changed));
   }
   std::vector<ReadOnlyTree*> to_open;
   for (auto& [id, tree] : changed) to_open.push_back(&tree.tables);
-  LISSOM_RETURN_IF_ERROR(keeper_->Keep(to_open));
+  LISSOM_RETURN_IF_ERROR(keeper_.Keep(to_open, threads));
   // A merge operator that is named takes no sequence.
   const bool other_families = now.last_family != manifest_->last_family ||
                               ids.size() != trees_.size() ||
                               unreadable.size() != unreadable_.size();
+  const bool is_first = trees_.empty();
   manifest_ = std::make_shared<const ManifestState>(std::move(news.state));
 
   // Nothing can fail from here on.
@@ -183,7 +183,9 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
     return changed.contains(tree.first) ||
            !std::binary_search(ids.begin(), ids.end(), tree.first);
   });
-  if (other_families) families_sequence_ = manifest_->last_sequence;
+  if (other_families && !is_first) {
+    families_sequence_ = manifest_->last_sequence;
+  }
   if (other_families || !changed.empty()) shown_ = nullptr;
   trees_.merge(changed);
   unreadable_ = std::move(unreadable);
@@ -197,7 +199,7 @@ absl::Status StateFollower::Adopt(ManifestNews news) {
   return absl::OkStatus();
 }
 
-absl::Status StateFollower::CheckReadable(
+absl::StatusOr<KeyOrder> StateFollower::OrderOf(
     const VersionEdit::Family& family) const {
   for (const auto& [known, reason] : unreadable_) {
     // After a creation that has failed, another family gets the same id.
@@ -206,14 +208,13 @@ absl::Status StateFollower::CheckReadable(
       return reason;
     }
   }
-  return deps_.order_of == nullptr ? absl::OkStatus()
-                                   : deps_.order_of(family).status();
+  return deps_.order_of(family);
 }
 
 // Adds the next state of the family to *changed, unless it stays as it is.
 absl::Status StateFollower::Prepare(const ManifestNews& news,
                                     const VersionEdit::Family& family,
-                                    TableChanges changes,
+                                    const KeyOrder& order, TableChanges changes,
                                     Trees* changed) const {
   const auto found = trees_.find(family.id);
   // After a creation that has failed, another family gets the same id.
@@ -237,12 +238,9 @@ absl::Status StateFollower::Prepare(const ManifestNews& news,
     tree.memtables = found->second.memtables;
     tree.memtables.DropUpTo(*tree.tables.source, flushed);
   } else {
-    const TableSource& first = *trees_.begin()->second.tables.source;
-    absl::StatusOr<KeyOrder> order = first.order;
-    if (deps_.order_of != nullptr) order = deps_.order_of(family);
-    LISSOM_RETURN_IF_ERROR(order.status());
-    tree.tables.source =
-        SourceForFamily(first, family.id, family.name, *std::move(order));
+    tree.tables.source = family.id == 0 ? source_
+                                        : SourceForFamily(*source_, family.id,
+                                                          family.name, order);
   }
   tree.tables.merge_operator = std::move(merge_operator);
   return new_tables ? BuildVersion(news, std::move(changes), tree.tables)
@@ -281,6 +279,50 @@ absl::Status StateFollower::BuildVersion(const ManifestNews& news,
 
 // --- The logs ---------------------------------------------------------------
 
+// Reads the WALs from their start, as recovery does.
+absl::Status StateFollower::ReplayAllLogs() {
+  BesideWriterFiles frozen(deps_.file_system);
+  // The end of a WAL that is being written looks torn. If a writer starts after
+  // this check, the next attempt notices it.
+  WalRecoveryMode mode = deps_.recovery_mode;
+  if (mode != WalRecoveryMode::kPointInTime &&
+      frozen.MayBeLocked(LockFileName(deps_.directory))) {
+    mode = WalRecoveryMode::kPointInTime;
+  }
+  LISSOM_ASSIGN_OR_RETURN(
+      const FrozenLogs logs,
+      FreezeNeededLogs(frozen, deps_.directory, *manifest_));
+  for (size_t i = 0; i < logs.numbers.size(); ++i) {
+    log_bytes_[logs.numbers[i]] = logs.bytes[i];
+  }
+  LISSOM_SYNC_POINT("ReadOnly:LogsFrozen");
+  LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const ManifestState> now,
+                          RereadManifest());
+  LogPosition position;
+  // Before the first ingestion whose edit is missing.
+  std::optional<LogPosition> stop;
+  const auto add = [&](std::string_view batch, SequenceNumber first) {
+    if (!stop && WaitsForTables(*manifest_, batch, first)) stop = position;
+    return stop ? absl::OkStatus()
+                : AddBatch(batch, first, /*log=*/0,
+                           LastFamilyInLogs(*manifest_));
+  };
+  LISSOM_ASSIGN_OR_RETURN(
+      const LogReplayResult replay,
+      WithRepairAdvice(ReplayLogs({.file_system = frozen,
+                                   .directory = deps_.directory,
+                                   .mode = mode,
+                                   .manifest = *manifest_,
+                                   .present = logs.numbers,
+                                   .position = &position},
+                                  add)));
+  position_ = stop.value_or(position);
+  is_torn_ = replay.torn;
+  // A checkpoint or backup would have to copy memtables that may still grow.
+  for (auto& [id, tree] : trees_) tree.memtables.Seal();
+  return CheckHasIngestions(*now, replay, deps_.directory);
+}
+
 // Returns the logs that may have new records, newest first. Those after the
 // first one have ended, because a later one had a record before they were
 // opened. So the writer cannot open a gap, and the work is limited.
@@ -296,8 +338,8 @@ StateFollower::OpenLogs() {
     LISSOM_ASSIGN_OR_RETURN(
         std::unique_ptr<LogReader> tail,
         LogReader::Open(*deps_.file_system,
-                      WalFileName(deps_.directory, log->number), LogKind::kWal,
-                      log->number));
+                        WalFileName(deps_.directory, log->number),
+                        LogKind::kWal, log->number));
     const bool is_current = log->number == position_.number;
     if (tail->header().id != log->id) {
       return RecordError(*tail,
@@ -312,7 +354,8 @@ StateFollower::OpenLogs() {
       LogRecord record;
       LISSOM_ASSIGN_OR_RETURN(const bool has_record, tail->Peek(&record));
       if (!has_record) {
-        LISSOM_RETURN_IF_ERROR(tail->CheckRest(LogReader::Proof::kAsInRecovery));
+        LISSOM_RETURN_IF_ERROR(
+            tail->CheckRest(LogReader::Proof::kAsInRecovery));
         continue;
       }
     }
@@ -321,12 +364,12 @@ StateFollower::OpenLogs() {
   return tails;
 }
 
-absl::Status StateFollower::ReadLogs() {
+absl::Status StateFollower::ReadNewRecords(Cancelled cancelled) {
   LISSOM_ASSIGN_OR_RETURN(std::vector<std::unique_ptr<LogReader>> tails,
                           OpenLogs());
-  LISSOM_SYNC_POINT("StateFollower:LogsOpened");
   for (; !tails.empty(); tails.pop_back()) {
-    LISSOM_ASSIGN_OR_RETURN(const bool goes_on, ReadLog(*tails.back()));
+    LISSOM_ASSIGN_OR_RETURN(const bool goes_on,
+                            ReadLog(*tails.back(), cancelled));
     if (!goes_on) break;
   }
   for (const auto& flushed : manifest_->flushed_families) {
@@ -342,11 +385,12 @@ absl::Status StateFollower::ReadLogs() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<bool> StateFollower::ReadLog(LogReader& tail) {
+absl::StatusOr<bool> StateFollower::ReadLog(LogReader& tail,
+                                            Cancelled cancelled) {
   const LogHeader& header = tail.header();
   uint64_t& bytes = log_bytes_[header.number];
   for (LogRecord record;;) {
-    if (cancelled_()) return ClosedError();
+    if (cancelled()) return ClosedError();
     LISSOM_ASSIGN_OR_RETURN(const bool more, tail.Peek(&record));
     if (!more) break;
     const bool is_first =
@@ -360,12 +404,12 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogReader& tail) {
     }
     if (WaitsForTables(*manifest_, record.payload, record.ordinal))
       return false;
-    const absl::Status status = AddBatch(record, header.number);
+    const absl::Status status = AddBatch(record.payload, record.ordinal,
+                                         header.number, manifest_->last_family);
     if (absl::IsInvalidArgument(status)) {
       return RecordError(tail, ToStd(status.message()));
     }
     LISSOM_RETURN_IF_ERROR(status);
-    logged_ = record.ordinal + CountInBatch(record.payload) - 1;
     tail.Advance();
     bytes = tail.offset();
     position_ = {.number = header.number, .id = header.id, .offset = bytes};
@@ -375,27 +419,19 @@ absl::StatusOr<bool> StateFollower::ReadLog(LogReader& tail) {
 }
 
 // kInvalidArgument: the batch is malformed, or its family is not known yet.
-absl::Status StateFollower::AddBatch(const LogRecord& record, uint64_t log) {
-  LISSOM_ASSIGN_OR_RETURN(BatchReader reader,
-                          BatchReader::Open(record.payload));
-  if (record.ordinal - 1 > kMaxSequence - reader.count()) {
+absl::Status StateFollower::AddBatch(std::string_view batch,
+                                     SequenceNumber first, uint64_t log,
+                                     uint32_t last_family) {
+  LISSOM_ASSIGN_OR_RETURN(const BatchReader reader, BatchReader::Open(batch));
+  if (first - 1 > kMaxSequence - reader.count()) {
     return absl::InvalidArgumentError(
         "a record's sequence numbers are too large");
   }
-  BatchEntry change;
-  for (SequenceNumber next = record.ordinal; !reader.AtEnd();) {
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&change));
-    if (!more) break;
-    if (change.kind == EntryKind::kLogData) continue;
-    const SequenceNumber sequence = next++;
-    if (change.family > manifest_->last_family) {
-      return absl::InvalidArgumentError(
-          "write batch: it changes a column family that never existed");
-    }
+  const auto add = [&](const BatchEntry& change, SequenceNumber sequence) {
     const auto found = trees_.find(change.family);
-    if (change.kind == EntryKind::kIngestMarker || found == trees_.end() ||
+    if (found == trees_.end() ||
         sequence <= FlushedSequence(*manifest_, change.family)) {
-      continue;
+      return;
     }
     Tree& tree = found->second;
     if (tree.memtables.MakeRoom(*tree.tables.source, log,
@@ -404,7 +440,10 @@ absl::Status StateFollower::AddBatch(const LogRecord& record, uint64_t log) {
       shown_ = nullptr;
     }
     tree.memtables.Add(change, sequence);
-  }
+  };
+  LISSOM_RETURN_IF_ERROR(
+      ForEachReplayedChange(batch, first, last_family, &log_features_, add));
+  logged_ = first + reader.count() - 1;
   return absl::OkStatus();
 }
 

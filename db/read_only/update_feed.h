@@ -1,5 +1,5 @@
-// The UpdateIterator of a writable database. It reads the logs with a LogReader,
-// and shows a record only when the visible sequence has passed it.
+// The UpdateIterator of a writable database. It reads the logs with a
+// LogReader, and shows a record only when the visible sequence has passed it.
 //
 // Recovery gives the sequences of lost writes to new ones, which a feed that
 // continues would skip. So the feed accepts and returns only positions that

@@ -320,7 +320,7 @@ TEST_F(LongestKeys, AreNamedInTheCopiesOfAFollower) {
   const auto follower = DB::OpenReadOnly(options_, "/db");
   ASSERT_OK(follower);
   const std::string key = KeyOf(kMaxShortKeyBytes + 1, 'a');
-  SyncPoints::Set("StateFollower:ManifestRead",
+  SyncPoints::Set("ReadOnly:ManifestRead",
                   [&] { EXPECT_OK(db_->Put({}, key, "1")); });
   EXPECT_OK((*follower)->CatchUp());
   SyncPoints::ClearAll();

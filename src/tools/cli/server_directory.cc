@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/open/read_only_state.h"
+#include "db/open/beside_writer.h"
 #include "lissom/file_system.h"
 #include "util/coding.h"
 #include "util/status_macros.h"

@@ -3,7 +3,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/open/read_only_state.h"
+#include "db/open/beside_writer.h"
 #include "src/tools/cli/read_meter.h"
 #include "src/tools/cli/state.h"
 #include "src/tools/inspect/beside_writer.h"

@@ -10,12 +10,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/open/beside_writer.h"
 #include "db/open/recovery.h"
 #include "db/version/manifest.h"
 #include "db/version/version.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_reader.h"
-#include "src/tools/inspect/beside_writer.h"
 #include "src/tools/inspect/log_file.h"
 #include "util/error.h"
 #include "util/status_macros.h"
@@ -507,11 +507,10 @@ absl::Status DumpManifest(FileSystem& files, const std::string& path,
     return absl::OkStatus();
   };
   if (info.type == FileInfo::Type::kDirectory) {
-    LISSOM_RETURN_IF_ERROR(
-        RetryBesideWriter(files, path, [&]() -> absl::Status {
-          LISSOM_ASSIGN_OR_RETURN(manifest, ManifestIn(files, path));
-          return open();
-        }));
+    LISSOM_RETURN_IF_ERROR(RetryBesideWriter([&]() -> absl::Status {
+      LISSOM_ASSIGN_OR_RETURN(manifest, ManifestIn(files, path));
+      return open();
+    }));
   } else {
     LISSOM_RETURN_IF_ERROR(open());
   }

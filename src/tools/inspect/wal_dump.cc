@@ -11,11 +11,11 @@
 #include "absl/strings/str_format.h"
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
+#include "db/open/beside_writer.h"
 #include "db/open/beside_writer_files.h"
 #include "db/open/log_replay.h"
 #include "db/version/version_set.h"
 #include "db/wal/log_reader.h"
-#include "src/tools/inspect/beside_writer.h"
 #include "src/tools/inspect/log_file.h"
 #include "util/error.h"
 #include "util/status_macros.h"
@@ -432,8 +432,7 @@ absl::Status DumpDirectory(FileSystem& files, const std::string& directory,
         absl::StrCat(directory, ": contains no WAL file and no database"));
   }
   LogsTogether logs(files, directory);
-  absl::Status read =
-      RetryBesideWriter(files, directory, [&] { return logs.Read(); });
+  absl::Status read = RetryBesideWriter([&] { return logs.Read(); });
   if (absl::IsUnavailable(read)) return read;
   FirstFlaw flaw;
   for (const uint64_t number : logs.logs()) {

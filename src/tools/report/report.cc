@@ -10,6 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
+#include "db/open/beside_writer.h"
 #include "db/open/own_files.h"
 #include "db/open/recovery.h"
 #include "db/options/family_options.h"
@@ -29,11 +30,10 @@ namespace lissom::tools {
 absl::StatusOr<ManifestState> ReadManifestBesideWriter(
     FileSystem& files, const std::string& directory) {
   ManifestState state;
-  LISSOM_RETURN_IF_ERROR(
-      RetryBesideWriter(files, directory, [&]() -> absl::Status {
-        LISSOM_ASSIGN_OR_RETURN(state, ReadManifest(files, directory));
-        return absl::OkStatus();
-      }));
+  LISSOM_RETURN_IF_ERROR(RetryBesideWriter([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(state, ReadManifest(files, directory));
+    return absl::OkStatus();
+  }));
   return state;
 }
 

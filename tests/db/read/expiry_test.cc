@@ -350,18 +350,18 @@ TEST_F(ClockWentBack, AFollowersOwnTimeEndsNoNewValue) {
 }
 
 TEST_F(ClockWentBack, NoReadOnlyDatabaseGetsAValueWithoutItsJump) {
-  for (const char* point :
-       {"ReadOnly:ManifestRead", "StateFollower:ManifestRead"}) {
+  for (const int written_in_round : {1, 2}) {  // Of the open, or of CatchUp.
     Begin();
     Flush();
-    bool is_written = false;
-    SyncPoints::Set(point, [&] {
-      if (!std::exchange(is_written, true)) Put("b", "2");
+    int round = 0;
+    SyncPoints::Set("ReadOnly:ManifestRead", [&] {
+      if (++round == written_in_round) Put("b", "2");
     });
     const auto follower = DB::OpenReadOnly(options_, "/db").value();
-    if (!is_written) Ok(follower->CatchUp());
+    if (written_in_round == 2) Ok(follower->CatchUp());
     SyncPoints::ClearAll();
-    EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 late=0 ") << point;
+    EXPECT_EQ(Scan(*follower->NewIterator({})), "b=2 late=0 ")
+        << written_in_round;
   }
 }
 

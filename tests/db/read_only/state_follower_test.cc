@@ -149,7 +149,7 @@ TEST_F(FollowerTest, ASnapshotKeepsAFamilyThatIsDropped) {
 
 TEST_F(FollowerTest, NeverShowsAWriteWithoutTheEditBeforeIt) {
   int round = 0;
-  SyncPoints::Set("StateFollower:TablesOpened", [&] {
+  SyncPoints::Set("ReadOnly:TablesOpened", [&] {
     if (++round == 1) Create("f");
     if (round == 2) Ingest("b", "1");
     if (round <= 2) Put(round == 1 ? "a" : "c");
@@ -161,6 +161,7 @@ TEST_F(FollowerTest, NeverShowsAWriteWithoutTheEditBeforeIt) {
     Put("e");
   });
   Follow();
+  SyncPoints::ClearAll();
   EXPECT_EQ(Dump(*follower_), "a=1 b=1 c=1 f: ");
   EXPECT_EQ(CaughtUp(), Dump(*writer_));
 }
@@ -168,7 +169,7 @@ TEST_F(FollowerTest, NeverShowsAWriteWithoutTheEditBeforeIt) {
 TEST_F(FollowerTest, StaysWhereItWasIfTheWriterIsFaster) {
   Put("a");
   CaughtUp();
-  SyncPoints::Set("StateFollower:ManifestRead", [&] {
+  SyncPoints::Set("ReadOnly:ManifestRead", [&] {
     Put("a", "2");
     Compact();
   });
@@ -444,6 +445,16 @@ TEST_F(FollowerTest, ReportsADamagedLogAndAMissingTable) {
 TEST_F(FollowerTest, ReportsACorruptRecordThatWasNeverSynced) {
   Put("damaged");
   Damage("damaged");
+  EXPECT_TRUE(absl::IsDataLoss(follower_->CatchUp()));
+}
+
+TEST_F(FollowerTest, ReportsCorruptionAlthoughTheWriterKeepsChangingFiles) {
+  Ok(writer_->Put({.sync = true}, "damaged", "1"));
+  Put("b");
+  Damage("damaged");
+  int families = 0;
+  SyncPoints::Set("ReadOnly:ManifestRead",
+                  [&] { Create(std::to_string(++families)); });
   EXPECT_TRUE(absl::IsDataLoss(follower_->CatchUp()));
 }
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "db/open/read_only_state.h"
+#include "db/open/beside_writer.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_reader.h"
 #include "gtest/gtest.h"

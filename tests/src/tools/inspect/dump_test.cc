@@ -525,7 +525,7 @@ TEST(RetryUnavailable, OpensFiveTimesAtMost) {
 TEST_F(BesideWriter, ALogThatGoesBetweenListAndOpenIsNoDamage) {
   FastWriter writer = Writer(0);
   int lists = 0;
-  // The third list: behind the check for any log, and the traces.
+  // The third list: after the check for any log, and that of ReadManifest.
   writer.AfterList([&] {
     if (++lists == 3) Reopen();
   });

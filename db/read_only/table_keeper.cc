@@ -1,4 +1,4 @@
-#include "db/open/table_keeper.h"
+#include "db/read_only/table_keeper.h"
 
 #include <algorithm>
 #include <string>

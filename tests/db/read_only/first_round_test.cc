@@ -1,7 +1,5 @@
-// What a read-only opener makes of a directory; what comes between its steps
-// is tests/engine/read_only_test.cc's affair.
-#include "db/open/read_only_state.h"
-
+// The state that StateFollower::Open reads from a directory.
+// tests/engine/read_only_test.cc lets a writer work between its steps.
 #include <algorithm>
 #include <cerrno>
 #include <memory>
@@ -10,6 +8,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "db/read_only/state_follower.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/status.h"
@@ -20,13 +19,19 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 
-namespace lissom::read_only_state_test {
+namespace lissom::first_round_test {
 namespace {
 
-class ReadOnlyStateTest : public testing::Test {
+absl::StatusOr<Ref<FollowerState>> FirstState(const ReadOnlyDeps& deps) {
+  const auto follower = StateFollower::Open(deps);
+  if (!follower.ok()) return follower.status();
+  return (*follower)->Show();
+}
+
+class FirstRoundTest : public testing::Test {
  protected:
   // Four tables of level 0, and a log.
-  ReadOnlyStateTest() {
+  FirstRoundTest() {
     Options options;
     options.create_if_missing = true;
     options.file_system = files_;
@@ -49,7 +54,10 @@ class ReadOnlyStateTest : public testing::Test {
     return {.file_system = files_,
             .directory = "/db",
             .order = KeyOrder(BytewiseComparator()),
-            .cache = std::make_shared<BlockCache>(0)};
+            .cache = std::make_shared<BlockCache>(0),
+            .order_of = [](const VersionEdit::Family&) {
+              return KeyOrder(BytewiseComparator());
+            }};
   }
 
   void RemoveTables() {
@@ -67,26 +75,26 @@ class ReadOnlyStateTest : public testing::Test {
   std::unique_ptr<DB> writer_;
 };
 
-TEST_F(ReadOnlyStateTest, OpensAsManyTablesAsItMay) {
+TEST_F(FirstRoundTest, OpensAsManyTablesAsItMay) {
   ReadOnlyDeps deps = Deps();
   for (const size_t limit : {0u, 3u, 100u}) {
     files_->ResetCounters();
     deps.open_tables = limit;
-    const auto state = LoadReadOnlyState(deps);
+    const auto state = FirstState(deps);
     ASSERT_OK(state);
-    EXPECT_EQ(state->version->TableCount(), 4u);
+    EXPECT_EQ((*state)->TreeOf(0)->version->TableCount(), 4u);
     EXPECT_EQ(files_->count(FileOp::kOpen, IoContext::Kind::kTable),
               std::min<size_t>(limit, 4));
   }
 }
 
-TEST_F(ReadOnlyStateTest, ATableThatIsGoneBeforeItIsOpenIsUnavailable) {
+TEST_F(FirstRoundTest, ATableThatIsGoneBeforeItIsOpenIsUnavailable) {
   ReadOnlyDeps deps = Deps();
   deps.open_tables = 1;
-  const auto state = LoadReadOnlyState(deps);
+  const auto state = FirstState(deps);
   ASSERT_OK(state);
   RemoveTables();
-  const auto& tables = state->version->level(0);
+  const auto& tables = (*state)->TreeOf(0)->version->level(0);
   EXPECT_OK(tables[0]->Pin());
   for (int i = 1; i < 4; ++i) {
     const absl::Status status = tables[static_cast<size_t>(i)]->Pin().status();
@@ -94,34 +102,34 @@ TEST_F(ReadOnlyStateTest, ATableThatIsGoneBeforeItIsOpenIsUnavailable) {
   }
 }
 
-TEST_F(ReadOnlyStateTest, WithoutDescriptorsItOpensWhatItCan) {
+TEST_F(FirstRoundTest, WithoutDescriptorsItOpensWhatItCan) {
   files_->Arm({.op = FileOp::kOpen,
                .kind = IoContext::Kind::kTable,
                .skip = 2,
                .sticky = true,
                .error_number = EMFILE});
-  const auto state = LoadReadOnlyState(Deps());
+  const auto state = FirstState(Deps());
   files_->DisarmAll();
   ASSERT_OK(state);
   RemoveTables();
-  EXPECT_OK(state->version->level(0)[1]->Pin());
-  EXPECT_EQ(state->version->level(0)[3]->Pin().status().code(),
+  EXPECT_OK((*state)->TreeOf(0)->version->level(0)[1]->Pin());
+  EXPECT_EQ((*state)->TreeOf(0)->version->level(0)[3]->Pin().status().code(),
             absl::StatusCode::kUnavailable);
 }
 
-TEST_F(ReadOnlyStateTest, AMissingTableIsDamageIfNobodyIsAtWork) {
+TEST_F(FirstRoundTest, AMissingTableIsDamageIfNobodyIsAtWork) {
   RemoveTables();
   for (const size_t limit : {0u, 100u}) {
     ReadOnlyDeps deps = Deps();
     deps.open_tables = limit;
-    const auto state = LoadReadOnlyState(deps);
+    const auto state = FirstState(deps);
     EXPECT_TRUE(absl::IsDataLoss(state.status())) << state.status();
     EXPECT_EQ(DetailOf(state.status())->kind, ErrorKind::kMissingFile);
   }
 }
 
 #ifdef LISSOM_CHECKS
-TEST_F(ReadOnlyStateTest, FindsTheTablesOfAllFamiliesAtOnce) {
+TEST_F(FirstRoundTest, FindsTheTablesOfAllFamiliesAtOnce) {
   constexpr int kFamilies = 20;
   for (int i = 0; i < kFamilies; ++i) {
     const auto family = writer_->CreateColumnFamily({}, std::to_string(i));
@@ -131,11 +139,10 @@ TEST_F(ReadOnlyStateTest, FindsTheTablesOfAllFamiliesAtOnce) {
   ASSERT_OK(writer_->Flush());
   size_t tables = 0;
   const uint64_t looks = CountTableLooks([&] {
-    const auto state = LoadReadOnlyState(Deps());
+    const auto state = FirstState(Deps());
     ASSERT_OK(state);
-    tables = state->version->TableCount();
-    for (const ReadOnlyTree& family : state->families) {
-      tables += family.version->TableCount();
+    for (const auto& family : *(*state)->trees) {
+      tables += family->version->TableCount();
     }
   });
   EXPECT_EQ(tables, size_t{4 + kFamilies});
@@ -144,31 +151,31 @@ TEST_F(ReadOnlyStateTest, FindsTheTablesOfAllFamiliesAtOnce) {
 }
 #endif  // LISSOM_CHECKS
 
-TEST_F(ReadOnlyStateTest, LogsGoIntoMemtablesOfTheGivenSize) {
-  for (int i = 0; i < 100; ++i) Put("log" + std::to_string(i));
+TEST_F(FirstRoundTest, LogsGoIntoMemtablesOfTheGivenSize) {
+  for (int i = 0; i < 1000; ++i) Put("log" + std::to_string(i));
   ReadOnlyDeps deps = Deps();
-  deps.memtable_bytes = 100'000;
-  const auto state = LoadReadOnlyState(deps);
+  deps.memtable_bytes = 1'000'000;
+  const auto state = FirstState(deps);
   ASSERT_OK(state);
-  EXPECT_GE(state->memtables.size(), 4u);
-  EXPECT_LE(state->memtables.size(), 8u);
+  EXPECT_GE((*state)->TreeOf(0)->memtables.size(), 4u);
+  EXPECT_LE((*state)->TreeOf(0)->memtables.size(), 8u);
   // Newest first.
-  EXPECT_EQ(state->memtables.front()->largest_sequence(), 104u);
-  EXPECT_EQ(state->last_sequence, 104u);
+  EXPECT_EQ((*state)->TreeOf(0)->memtables.front()->largest_sequence(), 1004u);
+  EXPECT_EQ((*state)->last_sequence, 1004u);
 }
 
-TEST_F(ReadOnlyStateTest, SkipsANewLogThatLacksItsPermissions) {
+TEST_F(FirstRoundTest, SkipsANewLogThatLacksItsPermissions) {
   const auto log = files_->Create("/db/000099.log", {});
   ASSERT_OK(log);
   files_->Arm({.op = FileOp::kOpen,
                .path_contains = "000099.log",
                .sticky = true,
                .error_number = EACCES});
-  EXPECT_OK(LoadReadOnlyState(Deps()));
+  EXPECT_OK(FirstState(Deps()));
   const std::string_view bytes[] = {"x"};
   ASSERT_OK((*log)->Append(bytes, {}));
-  EXPECT_TRUE(absl::IsPermissionDenied(LoadReadOnlyState(Deps()).status()));
+  EXPECT_TRUE(absl::IsPermissionDenied(FirstState(Deps()).status()));
 }
 
 }  // namespace
-}  // namespace lissom::read_only_state_test
+}  // namespace lissom::first_round_test

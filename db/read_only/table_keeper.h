@@ -4,8 +4,8 @@
 // The pins belong to the Version, so a table stays open as long as a View, an
 // iterator or a snapshot has it. All of them together stay within the limit.
 // Threads: thread-compatible. Any thread may release a Version.
-#ifndef LISSOM_DB_OPEN_TABLE_KEEPER_H_
-#define LISSOM_DB_OPEN_TABLE_KEEPER_H_
+#ifndef LISSOM_DB_READ_ONLY_TABLE_KEEPER_H_
+#define LISSOM_DB_READ_ONLY_TABLE_KEEPER_H_
 
 #include <atomic>
 #include <cstddef>
@@ -13,13 +13,16 @@
 #include <map>
 #include <memory>
 #include <span>
+#include <string>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/data_files/open_tables.h"
+#include "db/memtable/memtable.h"
 #include "db/open/data_files.h"
-#include "db/open/read_only_state.h"
+#include "db/version/version.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -39,6 +42,15 @@ struct KeptVersion {
   std::map<uint64_t, std::shared_ptr<const Pin>> pins = {};
 };
 
+// The state of one column family.
+struct ReadOnlyTree {
+  std::shared_ptr<const TableSource> source;
+  std::shared_ptr<const Version> version = nullptr;
+  std::vector<Ref<const Memtable>> memtables = {};  // Newest first.
+  std::string merge_operator = {};  // Its name; see MergeOperatorOf.
+  std::shared_ptr<const KeptVersion> kept = nullptr;  // Its open tables.
+};
+
 class TableKeeper {
  public:
   // See ReadOnlyDeps::open_tables.
@@ -48,8 +60,7 @@ class TableKeeper {
   // upper levels first, blob files last. Sets `kept` of each tree, and makes
   // its `version` own the pins. The errors say that a file is gone. It uses up
   // to `threads` threads.
-  absl::Status Keep(std::span<ReadOnlyTree* const> trees,
-                    size_t threads = 1) const;
+  absl::Status Keep(std::span<ReadOnlyTree* const> trees, size_t threads) const;
 
  private:
   absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
@@ -67,4 +78,4 @@ class TableKeeper {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_OPEN_TABLE_KEEPER_H_
+#endif  // LISSOM_DB_READ_ONLY_TABLE_KEEPER_H_
