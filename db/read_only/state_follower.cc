@@ -259,6 +259,7 @@ absl::Status StateFollower::BuildVersion(const ManifestNews& news,
       }
     }
     for (const auto& table : all) changes.removed.push_back(&table);
+    changes.may_undo_steps = true;
   }
   VersionBuilder builder(tree.source, tree.version.get());
   const absl::Status applied = builder.Apply(changes);

@@ -54,7 +54,8 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees,
         PinOf(*file.tree,
               is_table ? DataFileOf(file.table->meta())
                        : DataFileOf(file.blob->info()),
-              is_table ? file.table->meta().steps : 0, open, &may_open));
+              is_table ? static_cast<const void*>(file.table) : file.blob, open,
+              &may_open));
     return absl::OkStatus();
   };
   LISSOM_RETURN_IF_ERROR(CallOverlapped(files.size(), threads, keep));
@@ -83,14 +84,14 @@ std::shared_ptr<const void> TableKeeper::TakeTicket(
 }
 
 absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
-    const ReadOnlyTree& tree, const DataFile& file, uint64_t steps,
+    const ReadOnlyTree& tree, const DataFile& file, const void* owner,
     absl::FunctionRef<absl::StatusOr<TablePin>()> open,
     std::atomic<bool>* may_open) const {
   const uint64_t number = file.number;
   const bool is_new = tree.kept == nullptr || !tree.kept->pins.contains(number);
   std::shared_ptr<const KeptVersion::Pin> pin;
   if (!is_new) pin = tree.kept->pins.at(number);
-  if (pin != nullptr && pin->steps == steps) return pin;
+  if (pin != nullptr && pin->owner == owner) return pin;
   pin = nullptr;
   const TableSource& source = *tree.source;
   if (auto ticket = *may_open ? TakeTicket(*source.open_tables) : nullptr) {
@@ -100,7 +101,7 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
     // Other errors of a table are returned by the reads that need it.
     if (!opened.ok()) return pin;
     return std::make_shared<const KeptVersion::Pin>(KeptVersion::Pin{
-        *std::move(opened), std::move(ticket), file.is_blob, steps});
+        *std::move(opened), std::move(ticket), file.is_blob, owner});
   }
   if (!is_new) return pin;
   const std::string path = file.PathIn(source.directory);

@@ -32,8 +32,9 @@ struct KeptVersion {
     mutable TablePin pin;  // Nothing reads it. The first Close releases it.
     std::shared_ptr<const void> ticket;  // See TableKeeper::ticket_.
     bool is_blob = false;
-    // Another TableFile stands for the file after each step of a compaction.
-    uint64_t steps = 0;
+    // The TableFile or BlobFile that is pinned. Another TableFile stands for
+    // the file after each step of a compaction.
+    const void* owner = nullptr;
   };
 
   std::shared_ptr<const Version> version;
@@ -64,7 +65,7 @@ class TableKeeper {
 
  private:
   absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
-      const ReadOnlyTree& tree, const DataFile& file, uint64_t steps,
+      const ReadOnlyTree& tree, const DataFile& file, const void* owner,
       absl::FunctionRef<absl::StatusOr<TablePin>()> open,
       std::atomic<bool>* may_open) const;
   // Returns a copy of ticket_, or null if no further file may be kept open.

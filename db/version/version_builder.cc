@@ -119,7 +119,8 @@ absl::Status VersionBuilder::Apply(const TableChanges& changes) {
     } else if (moved->second->meta() == table) {
       MutableLevel(n).push_back(moved->second);
     } else if (moved->second->meta().id == table.id &&
-               moved->second->meta().steps < table.steps) {
+               (moved->second->meta().steps < table.steps ||
+                (changes.may_undo_steps && moved->second->meta().steps > 0))) {
       MutableLevel(n).push_back(
           std::make_shared<TableFile>(source_, table, moved->second));
     } else {

@@ -39,6 +39,9 @@ using FamilyVersions = std::map<uint32_t, std::shared_ptr<const Version>>;
 struct TableChanges {
   std::vector<const VersionEdit::RemovedTable*> removed = {};
   std::vector<const VersionEdit::NewTable*> added = {};
+  // A partial table may come back with fewer steps, or with other ones. Only a
+  // follower sees that, if it has read an edit that never became durable.
+  bool may_undo_steps = false;
 };
 using FamilyChanges = std::map<uint32_t, TableChanges>;
 

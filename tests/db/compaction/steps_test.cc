@@ -361,6 +361,36 @@ TEST_F(Steps, AnOldIteratorAndAFollowerKeepTheFile) {
   ExpectModel(*follower);
 }
 
+TEST_F(Steps, AFollowerContinuesAfterAStepWhoseSyncFailed) {
+  const auto files = std::make_shared<FaultInjectionFileSystem>(disk_);
+  options_.file_system = files;
+  options_.target_file_size_base = 4 << 20;
+  options_.block_cache_size = 0;
+  db_ = OpenDb(options_);
+  for (const bool takes_another_step : {false, true}) {
+    for (uint64_t first = 0; first < 2; ++first) AddTable(first, 2);
+    const auto follower = DB::OpenReadOnly(options_, "/db").value();
+    std::stop_source stop;
+    trigger_->at = trigger_->values + keys_ / 2;
+    trigger_->action = [&] {
+      stop.request_stop();
+      files->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
+    };
+    EXPECT_FALSE(db_->CompactRange({.stop = stop.get_token()}, {}, {}).ok());
+    ASSERT_TRUE(HasPartial());
+    ASSERT_OK(follower->CatchUp());
+    ExpectModel(*follower);
+    ASSERT_OK(db_->Resume());
+    ASSERT_FALSE(HasPartial());
+    if (takes_another_step) CompactUntil(keys_ / 4);
+    ASSERT_OK(follower->CatchUp());
+    // The follower must hold the files open that the writer now removes.
+    CompactUntil(0);
+    RunTasks();
+    ExpectModel(*follower);
+  }
+}
+
 TEST_F(Steps, SizesLeaveOutTheStartOfAPartialTable) {
   options_.target_file_size_base = 4 << 20;
   db_ = OpenDb(options_);
