@@ -6,11 +6,47 @@
 
 #include "db/compaction/level_targets.h"
 #include "db/filename.h"
-#include "db/metrics/tree_metrics.h"
 #include "util/memory/block_cache.h"
 
 namespace lissom {
 namespace {
+
+static_assert(Metrics::kLevels == Version::kLevels);
+
+uint64_t BytesWithBlobs(const TableMetadata& table) {
+  return table.size + table.blob_bytes;
+}
+
+// The tables of level 0 may overlap. Of each group of tables that overlap, only
+// the largest one counts.
+uint64_t LiveBytesOfLevel0(const Version& version) {
+  const KeyOrder& order = version.order();
+  Version::Level tables = version.level(0);
+  std::sort(tables.begin(), tables.end(), [&](const auto& a, const auto& b) {
+    return order.CompareUser(a->meta().smallest.user_key,
+                             b->meta().smallest.user_key) < 0;
+  });
+  uint64_t bytes = 0;
+  uint64_t largest_of_group = 0;
+  std::string_view end_of_group;
+  bool in_group = false;
+  for (const auto& table : tables) {
+    const TableMetadata& meta = table->meta();
+    if (version.OverlapsBelow(1, SpanOf(meta))) continue;
+    const bool joins = in_group && order.CompareUser(meta.smallest.user_key,
+                                                     end_of_group) <= 0;
+    if (!joins) {
+      bytes += largest_of_group;
+      largest_of_group = 0;
+    }
+    largest_of_group = std::max(largest_of_group, BytesWithBlobs(meta));
+    if (!joins || order.CompareUser(meta.largest.user_key, end_of_group) > 0) {
+      end_of_group = meta.largest.user_key;
+    }
+    in_group = true;
+  }
+  return bytes + largest_of_group;
+}
 
 void AddTableCounters(const TableCounters& counters, Metrics* metrics) {
   using Rank = TableCounters::Rank;
@@ -29,47 +65,49 @@ void AddCache(const BlockCache& cache, Metrics* metrics) {
   metrics->block_cache_capacity += cache.capacity();
 }
 
-void AddTargets(const Version& version, const ColumnFamilyOptions& options,
-                Metrics* metrics) {
-  const LevelTargets targets = ComputeLevelTargets(version, options);
-  metrics->base_level = static_cast<uint64_t>(targets.base_level);
-  for (size_t n = 0; n < Metrics::kLevels; ++n) {
-    LevelMetrics& level = metrics->levels[n];
-    // 1 stands for the target of the last level of an empty database.
-    level.target_bytes = targets.bytes[n] == 1 ? 0 : targets.bytes[n];
-    // The last level has no score: there is no deeper level for its tables.
-    if (level.target_bytes != 0 && n + 1 < Metrics::kLevels) {
-      level.score = static_cast<double>(level.bytes) /
-                    static_cast<double>(level.target_bytes);
-    }
-  }
-  metrics->levels[0].score =
-      static_cast<double>(metrics->levels[0].tables) /
-      static_cast<double>(options.level0_file_num_compaction_trigger);
-}
-
-// Adds what describes the tree of a column family.
-void AddTree(const Metrics& one, Metrics* sum) {
-  sum->tables += one.tables;
-  sum->table_bytes += one.table_bytes;
-  sum->blob_files += one.blob_files;
-  sum->blob_file_bytes += one.blob_file_bytes;
-  sum->dead_blob_bytes += one.dead_blob_bytes;
-  sum->range_deletes += one.range_deletes;
-  sum->estimated_live_bytes += one.estimated_live_bytes;
-  sum->estimated_keys += one.estimated_keys;
-  for (size_t n = 0; n < Metrics::kLevels; ++n) {
-    const LevelMetrics& from = one.levels[n];
-    LevelMetrics& to = sum->levels[n];
-    to.tables += from.tables;
-    to.bytes += from.bytes;
-    to.raw_bytes += from.raw_bytes;
-    to.target_bytes += from.target_bytes;
-    to.score = std::max(to.score, from.score);
-  }
-}
-
 }  // namespace
+
+void AddVersionMetrics(const Version& version,
+                       const ColumnFamilyOptions& options, Metrics* metrics) {
+  const LevelTargets targets = ComputeLevelTargets(version, options);
+  if (metrics->base_level == 0) {
+    metrics->base_level = static_cast<uint64_t>(targets.base_level);
+  }
+  metrics->blob_files += version.blobs().files().size();
+  metrics->blob_file_bytes += version.blobs().file_bytes();
+  metrics->dead_blob_bytes += version.blobs().dead_bytes();
+  metrics->estimated_live_bytes +=
+      LiveBytesOfLevel0(version) + version.BottommostBytes();
+  uint64_t entries = 0;
+  uint64_t tombstones = 0;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    const LevelSummary& summary = version.summary(n);
+    const uint64_t tables = version.level(n).size();
+    const uint64_t bytes = version.LevelBytes(n);
+    entries += summary.entries;
+    tombstones += summary.tombstones;
+    metrics->range_deletes += summary.range_deletes;
+    metrics->tables += tables;
+    metrics->table_bytes += bytes + summary.compacted_bytes;
+    LevelMetrics& level = metrics->levels[static_cast<size_t>(n)];
+    level.tables += tables;
+    level.bytes += bytes;
+    level.raw_bytes += summary.raw_bytes;
+    // 1 stands for the target of the last level of an empty database.
+    const uint64_t target = targets.bytes[static_cast<size_t>(n)];
+    if (target > 1) level.target_bytes += target;
+    // The last level has no score: there is no deeper level for its tables.
+    double score = 0;
+    if (n == 0) {
+      score = static_cast<double>(tables) /
+              static_cast<double>(options.level0_file_num_compaction_trigger);
+    } else if (target > 1 && n + 1 < Version::kLevels) {
+      score = static_cast<double>(bytes) / static_cast<double>(target);
+    }
+    level.score = std::max(level.score, score);
+  }
+  metrics->estimated_keys += entries - std::min(entries, 2 * tombstones);
+}
 
 void AddTreeMetrics(std::span<const MeasuredTree> trees,
                     const TableSource& source, Metrics* metrics) {
@@ -78,16 +116,10 @@ void AddTreeMetrics(std::span<const MeasuredTree> trees,
     const BlockCache& cache =
         tree.cache == nullptr ? *source.cache : *tree.cache;
     if (caches.insert(&cache).second) AddCache(cache, metrics);
+    AddVersionMetrics(*tree.version, tree.options, metrics);
   }
+  metrics->estimated_keys += metrics->memtable_entries;
   AddTableCounters(*source.counters, metrics);
-  SetTreeMetrics(*trees.front().version, metrics);
-  AddTargets(*trees.front().version, trees.front().options, metrics);
-  for (const MeasuredTree& tree : trees.subspan(1)) {
-    Metrics one;
-    SetTreeMetrics(*tree.version, &one);
-    AddTargets(*tree.version, tree.options, &one);
-    AddTree(one, metrics);
-  }
   const OpenTables& open = *source.open_tables;
   metrics->table_opens = open.opens();
   metrics->open_tables = open.count();

@@ -24,10 +24,21 @@ struct MeasuredTree {
   std::shared_ptr<const BlockCache> cache = nullptr;  // Null: the database's.
 };
 
-// Adds those of the levels, the tables and the block cache. If there are
-// several trees, the values are their sums, but a score is that of the tree
-// which needs a compaction most. Requires: memtable_entries is set, and there
-// is a tree.
+// Adds the tables of one column family to the sums in `metrics`. A score is
+// that of the family which needs a compaction most, and the base level is that
+// of the first family.
+//
+// Live bytes: the bytes of tables that overlap no table of a deeper level. All
+// other tables are assumed to have only newer values for keys of deeper levels.
+// If tables of level 0 overlap, only the largest one counts. Keys: the entries,
+// minus two for each tombstone (the tombstone itself and the entry that it
+// hides). Cost: a search in each deeper level for each table.
+void AddVersionMetrics(const Version& version,
+                       const ColumnFamilyOptions& options, Metrics* metrics);
+
+// Calls AddVersionMetrics for each tree, and adds the metrics of the open
+// tables and the block caches. Requires: memtable_entries is set, because these
+// entries are counted as keys, too.
 void AddTreeMetrics(std::span<const MeasuredTree> trees,
                     const TableSource& source, Metrics* metrics);
 

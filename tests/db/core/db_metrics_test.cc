@@ -1,6 +1,6 @@
 // What a tree's shape says in numbers. Trees are drawn as text
 // (tests/support/shape.h); a table's size is 1 MiB unless it says otherwise.
-#include "db/metrics/tree_metrics.h"
+#include "db/core/db_metrics.h"
 
 #include <array>
 #include <memory>
@@ -11,27 +11,23 @@
 #include "lissom/comparator.h"
 #include "tests/support/shape.h"
 
-namespace lissom::tree_metrics_test {
+namespace lissom::db_metrics_test {
 namespace {
 
 constexpr uint64_t kMiB = 1 << 20;
 
 Metrics Of(std::string_view shape) {
   Metrics metrics;
-  SetTreeMetrics(*testing::ParseShape(shape), &metrics);
+  AddVersionMetrics(*testing::ParseShape(shape), {}, &metrics);
   return metrics;
 }
 
 TEST(TreeMetrics, OfAnEmptyTreeAreZero) {
-  Metrics metrics;
-  metrics.tables = metrics.table_bytes = metrics.estimated_keys = 7;
-  metrics.levels[2].tables = metrics.levels[2].bytes = 7;
-  metrics.memtable_entries = 5;
-  SetTreeMetrics(*testing::ParseShape(""), &metrics);
+  const Metrics metrics = Of("");
   EXPECT_EQ(metrics.tables, 0u);
   EXPECT_EQ(metrics.table_bytes, 0u);
   EXPECT_EQ(metrics.estimated_live_bytes, 0u);
-  EXPECT_EQ(metrics.estimated_keys, 5u);
+  EXPECT_EQ(metrics.estimated_keys, 0u);
   EXPECT_EQ(metrics.levels[2].tables, 0u);
   EXPECT_EQ(metrics.levels[2].bytes, 0u);
 }
@@ -46,13 +42,18 @@ TEST(TreeMetrics, CountTablesAndBytesByLevel) {
   EXPECT_EQ(metrics.levels[6].tables, 0u);
 }
 
-TEST(TreeMetrics, LeaveThePolicysFiguresAlone) {
+TEST(TreeMetrics, OfSeveralFamiliesAreSumsWithTheHighestScore) {
+  ColumnFamilyOptions options;
+  options.level0_file_num_compaction_trigger = 4;
   Metrics metrics;
-  metrics.levels[6].target_bytes = 11;
-  metrics.levels[6].score = 0.5;
-  SetTreeMetrics(*testing::ParseShape("L6: 3[a-d]"), &metrics);
-  EXPECT_EQ(metrics.levels[6].target_bytes, 11u);
-  EXPECT_EQ(metrics.levels[6].score, 0.5);
+  for (const char* shape : {"L0: 9[a-f] 7[c-k]", "L0: 8[a-f]\nL6: 3[a-d]:4M"}) {
+    AddVersionMetrics(*testing::ParseShape(shape), options, &metrics);
+  }
+  EXPECT_EQ(metrics.table_bytes, 7 * kMiB);
+  EXPECT_EQ(metrics.levels[0].tables, 3u);
+  EXPECT_EQ(metrics.levels[0].score, 0.5);
+  EXPECT_EQ(metrics.levels[6].target_bytes, 4 * kMiB);
+  EXPECT_EQ(metrics.levels[6].score, 0);
 }
 
 TEST(TreeMetrics, WhatLiesAboveOthersIsTakenForOverwrites) {
@@ -89,17 +90,16 @@ TEST(TreeMetrics, ATombstoneIsTwoKeysLess) {
   std::array<Version::Level, Version::kLevels> levels;
   levels[6] = {std::make_shared<TableFile>(nullptr, table)};
   Metrics metrics;
-  metrics.memtable_entries = 5;
   const KeyOrder order(BytewiseComparator());
-  SetTreeMetrics(Version(order, levels), &metrics);
-  EXPECT_EQ(metrics.estimated_keys, 45u);
+  AddVersionMetrics(Version(order, levels), {}, &metrics);
+  EXPECT_EQ(metrics.estimated_keys, 40u);
   EXPECT_EQ(metrics.levels[6].raw_bytes, 8600u);
 
   table.tombstones = 80;  // More than there can be to hide.
   levels[6] = {std::make_shared<TableFile>(nullptr, table)};
-  SetTreeMetrics(Version(order, levels), &metrics);
-  EXPECT_EQ(metrics.estimated_keys, 5u);
+  AddVersionMetrics(Version(order, levels), {}, &metrics);
+  EXPECT_EQ(metrics.estimated_keys, 40u);  // It has added none.
 }
 
 }  // namespace
-}  // namespace lissom::tree_metrics_test
+}  // namespace lissom::db_metrics_test
