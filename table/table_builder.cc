@@ -472,7 +472,6 @@ TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
           .raw_value_bytes = properties_.raw_value_bytes,
           .codec = static_cast<uint8_t>(properties_.codec),
           .filter_id = static_cast<uint8_t>(properties_.filter),
-          .has_long_keys = properties_.has_long_keys,
           .has_value_dictionaries = !properties_.value_dictionaries.empty(),
           .first_expiry = counts_.first_expiry(),
           .last_expiry = counts_.last_expiry(),

@@ -90,7 +90,6 @@ struct TableSummary {
   uint64_t raw_value_bytes = 0;
   uint8_t codec = 0;  // As in the file's properties.
   uint8_t filter_id = 0;
-  bool has_long_keys = false;
   bool has_value_dictionaries = false;
   ExpiryTime first_expiry = 0;  // See EntryCounts.
   ExpiryTime last_expiry = 0;

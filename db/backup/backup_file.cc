@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
+#include "db/options/saved_text.h"
 #include "util/coding.h"
 #include "util/error.h"
 #include "util/hash.h"
@@ -16,7 +17,8 @@ namespace {
 
 constexpr size_t kWord = sizeof(uint64_t);
 constexpr size_t kBackupHeaderBytes = 10 * kWord;
-constexpr char kOptionsTag = 127;
+constexpr char kOptionsTag = 124;
+constexpr char kOldOptionsTag = 127;
 constexpr char kRocksDbOptionsTag = 126;
 constexpr char kDatabaseTag = 125;
 constexpr size_t kIdDigits = 32;
@@ -110,6 +112,9 @@ BackupContent FieldsOf(const CheckedBackup& checked) {
   std::string_view body = checked.body;
   body.remove_prefix((info.tables + info.blob_files) * kWord);
   content.options = TakeBackupField(kOptionsTag, body).value_or("");
+  if (const auto old = TakeBackupField(kOldOptionsTag, body)) {
+    content.options = FromOldText(*old);
+  }
   content.rocksdb_options = TakeBackupField(kRocksDbOptionsTag, body);
   const std::string database = TakeBackupField(kDatabaseTag, body).value_or("");
   if (database.size() >= kIdDigits) {

@@ -5,7 +5,8 @@
 //           time (microseconds since 1970), last sequence, tables, bytes,
 //           copied bytes, size of the body, XXH3-64 of all these
 //   body    HashOfEnds of each file, in the order of DataFilesOf;
-//           perhaps the byte 127, a varint length and the text of the options;
+//           perhaps the byte 124, a varint length and the text of the options
+//           (up to 0.7.0 the byte 127, and a text for FromOldText);
 //           perhaps the byte 126, a varint length and the file rocksdb-options;
 //           since 0.8.0 the byte 125, a varint length, the database's id as 32
 //           hexadecimal digits and its path;

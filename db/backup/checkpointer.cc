@@ -6,7 +6,6 @@
 #include "db/backup/checkpoint.h"
 #include "db/backup/rocksdb_options_file.h"
 #include "db/jobs/manifest_wait.h"
-#include "db/options/saved_text.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/quiet_log.h"
@@ -54,8 +53,8 @@ absl::StatusOr<uint64_t> Checkpointer::WithTables(
   state.flushed_sequence = pin->sequence;
   LISSOM_RETURN_IF_ERROR(KeepFamilies(families, state));
   if (!deps_.state.BeginFileWork()) return ClosedError();
-  absl::Status status = Guarded(
-      [&] { return use(std::move(state), ToSavedText(options.ToText())); });
+  absl::Status status =
+      Guarded([&] { return use(std::move(state), options.ToText()); });
   // Compactions may have replaced tables meanwhile that only the checkpoint has
   // kept.
   const SequenceNumber sequence = pin->sequence;

@@ -98,12 +98,6 @@ Features FeaturesOf(EntryKind kind) {
   }
 }
 
-bool HasLongKey(const BatchEntry& entry) {
-  return entry.key.size() > kMaxShortKeyBytes ||
-         (entry.kind == EntryKind::kRangeDelete &&
-          entry.value.size() > kMaxShortKeyBytes);
-}
-
 }  // namespace
 
 absl::StatusOr<BatchReader> BatchReader::Open(std::string_view bytes) {
@@ -230,7 +224,6 @@ absl::StatusOr<Features> FeaturesOfBatch(std::string_view bytes) {
     if (!more) return features;
     features |= FeaturesOf(entry.kind);
     if (entry.family != 0) features |= kColumnFamilies;
-    if (HasLongKey(entry)) features |= kLongKeys;
   }
 }
 

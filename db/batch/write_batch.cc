@@ -9,7 +9,6 @@
 #include "util/guarded.h"
 #include "util/search.h"
 #include "util/status_macros.h"
-#include "util/write_times.h"
 
 namespace lissom {
 namespace {
@@ -38,15 +37,6 @@ constexpr size_t kFramingBytes = 1 + 3 * kMaxVarint64Bytes;
 bool GrowFor(std::string* rep, size_t bytes) {
   const size_t need = rep->size() + bytes + kFramingBytes;
   return need <= rep->capacity() || Grow(rep, need);
-}
-
-// Is the key within its limit? A long one adds its feature to *features.
-bool AcceptKey(std::string_view key, Features* features) {
-  if (key.size() <= kMaxShortKeyBytes) [[likely]] {
-    return true;
-  }
-  *features |= kLongKeys;
-  return key.size() <= WriteBatch::kMaxKeyBytes;
 }
 
 void SetCount(std::string* rep, uint32_t count) {
@@ -190,7 +180,7 @@ bool WriteBatch::NoteDatabase(uint64_t database) {
 
 void WriteBatch::AddPair(Change change, std::string_view key,
                          std::string_view value) {
-  if (!AcceptKey(key, &features_) || value.size() > kMaxValueBytes ||
+  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
       rep_.size() + key.size() + value.size() + kFramingBytes >
           kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
@@ -222,7 +212,7 @@ void WriteBatch::AddPair(Change change, std::string_view key,
 void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
                              std::string_view value, uint64_t expiry) {
   const size_t bytes = key.size() + value.size() + kExpiryBytes;
-  if (!AcceptKey(key, &features_) || value.size() > kMaxValueBytes ||
+  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
       rep_.size() + bytes + kFramingBytes > kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
     return;
@@ -234,7 +224,6 @@ void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
   AppendEntryTag(&rep_, EntryKind::kPutWithExpiry, family,
                  VarintLength(key.size()) + bytes);
   features_ |= family == 0 ? kExpiry : kExpiry | kColumnFamilies;
-  if (WriteTimeOf(expiry) >= 0) features_ |= kWriteTimes;
   AppendLengthPrefixed(&rep_, key);
   rep_.append(value);
   AppendFixed64(&rep_, expiry);
@@ -250,12 +239,11 @@ void WriteBatch::AddRange(uint32_t family, std::string_view begin,
   // This range is empty in every order. The memtables ignore other empty ones.
   if (begin == end) return;
   features_ |= kRangeDeletes;
-  if (end.size() > kMaxShortKeyBytes) features_ |= kLongKeys;
   AddPair({kRangeDelete, family}, begin, end);
 }
 
 void WriteBatch::AddDelete(uint32_t family, std::string_view key) {
-  if (!AcceptKey(key, &features_) ||
+  if (key.size() > kMaxKeyBytes ||
       rep_.size() + key.size() + kFramingBytes > kMaxBatchBytes) {
     flaw_ = Flaw::kOversized;
     return;

@@ -532,7 +532,6 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
   if (plan.kind == CompactionPlan::Kind::kTrim) return RunTrim(deps, input);
   Merge merge(deps, input);
   LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
-  if (result.end.has_value()) result.edit.needs |= kPartialTables;
   merge.Release();
   return result;
 }

@@ -3,8 +3,6 @@
 #include <memory>
 
 #include "absl/cleanup/cleanup.h"
-#include "db/version/feature.h"
-#include "db/version/manifest.h"
 #include "db/write/lock_table.h"
 #include "util/guarded.h"
 #include "util/quiet_log.h"
@@ -12,19 +10,6 @@
 #include "util/threads/pool_executor.h"
 
 namespace lissom {
-namespace {
-
-// Only a new manifest can leave a feature out. Most databases with packed
-// values keep them, and must not pay for a new manifest at each close.
-bool MayNameUnusedFeature(const CloserDeps& deps) {
-  const Features named = deps.versions.features();
-  if ((named & (kIngestedAmidWrites | kTrimmedTables)) != 0) return true;
-  return (named & kPackedValues) != 0 &&
-         (SnapshotOf(deps.versions.PinState().state).needs & kPackedValues) ==
-             0;
-}
-
-}  // namespace
 
 bool JobsAreIdle(const CloserDeps& deps) {
   return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
@@ -107,34 +92,23 @@ void Closer::FinishClose() {
 absl::Status Closer::CloseDurably() {
   const absl::Status status = CloseLogs();
   absl::Status flushed;
-  if (status.ok()) {
-    flushed = Guarded([this]() -> absl::Status {
-      if (flushes_) LISSOM_RETURN_IF_ERROR(FlushClosedLogs());
-      return MayNameUnusedFeature(deps_) ? deps_.versions.Resume({})
-                                         : absl::OkStatus();
-    });
+  if (status.ok() && flushes_) {
+    flushed = Guarded([this] { return FlushClosedLogs(); });
   }
   const absl::Status closed = deps_.versions.Close(
       /*last_edit_matters=*/!status.ok() || flushes_ || has_records_);
   if (flushed.ok()) return status.ok() ? closed : status;
   // If its edit has failed, `closed` is that error, too.
-  LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
-             flushes_ && needs_logs_
-                 ? "the WAL files are kept, because the last flush failed: "
-                 : "could not write a new manifest: ",
-             flushed);
+  LogQuietly(
+      *deps_.options.info_log, LogLevel::kWarning,
+      "the WAL files are kept, because the last flush failed: ", flushed);
   return absl::OkStatus();
 }
 
 // On a full disk the reserve stays whole for the next Open.
 bool Closer::ShouldFlush() {
   const uint64_t log_bytes = deps_.writes.wal_bytes();
-  // Release 0.4.0 refuses such a database until the memtables are flushed, and
-  // a new manifest is written.
-  const bool has_ingested =
-      (deps_.versions.features() & kIngestedAmidWrites) != 0;
-  return deps_.options.flush_on_close &&
-         (log_bytes >= kMinLogBytesToFlush || has_ingested) &&
+  return deps_.options.flush_on_close && log_bytes >= kMinLogBytesToFlush &&
          deps_.space.MeasureFree().free >= BytesToFlush(log_bytes);
 }
 

@@ -7,7 +7,6 @@
 #include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/options_io.h"
-#include "db/options/saved_text.h"
 #include "util/guarded.h"
 #include "util/quiet_log.h"
 #include "util/status_macros.h"
@@ -112,7 +111,7 @@ bool OptionsFile::Append(const Options& alone) {
     MutexLock lock(deps_.mu);
     has_changed = unsaved_ != 0;
   }
-  const std::string text = ToSavedText(alone.ToText());
+  const std::string text = alone.ToText();
   // A user may edit the file, or put a copy in its place. An addition would
   // then overwrite a part of it, or go to a file without a name.
   const auto is_as_written = [this] {
@@ -128,7 +127,7 @@ absl::Status OptionsFile::Replace(bool stays_open, bool is_durable) {
   if (const auto file = std::move(file_))
     file->Close().IgnoreError();  // It is replaced.
   const Options options = options_();
-  const std::string text = ToSavedText(options.ToText());
+  const std::string text = options.ToText();
   if (!FileHas(OptionsFileBytes(text))) {
     LISSOM_RETURN_IF_ERROR(CheckMayReplace(files_, deps_.path));
     // A user's file system may be unable to rename an open file.

@@ -75,22 +75,16 @@ Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
 
 absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
-  ColumnFamilyOptions its = options;
   const auto create = [&](bool is_saved) {
-    absl::StatusOr<ColumnFamily> family = family_manager_.Create(its, name);
+    absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
     // After a failure, another attempt must not append a second section of this
     // name.
     if (family.ok() != is_saved) NoteFamilies();
     return family;
   };
   LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
-  if (deps_.options.use_saved_options) {
-    MutexLock lock(deps_.mu);
-    KeepTableGeneration(deps_.families.default_keyspace().current_options(),
-                        its);
-  }
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions sized,
-                          SizedFamilyOptions(deps_.options, its, name));
+                          SizedFamilyOptions(deps_.options, options, name));
   const std::string key(name);
   LISSOM_ASSIGN_OR_RETURN(const bool must_save, Announce(key, sized));
   const absl::Cleanup end = [&] {

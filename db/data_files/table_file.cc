@@ -123,7 +123,6 @@ bool LacksResources(const absl::Status& status) {
   table.raw_value_bytes = summary.raw_value_bytes;
   table.codec = summary.codec;
   table.filter_id = summary.filter_id;
-  table.has_long_keys = summary.has_long_keys;
   table.has_value_dictionaries = summary.has_value_dictionaries;
   table.first_expiry = summary.first_expiry;
   table.last_expiry = summary.last_expiry;

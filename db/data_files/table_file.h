@@ -84,8 +84,7 @@ struct TableMetadata {
   uint8_t codec = 0;
   uint8_t filter_id = 0;
   uint8_t temperature = 0;              // Reserved.
-  bool has_long_keys = false;           // As in its properties.
-  bool has_value_dictionaries = false;  // The same.
+  bool has_value_dictionaries = false;  // As in its properties.
   // When the oldest entry was flushed, in seconds since 1970. 0: unknown. Only
   // used to choose compactions.
   uint64_t creation_time = 0;

@@ -529,15 +529,8 @@ class Ingestion {
     edit.last_sequence = last + sequences_;
     for (const Target& target : targets_) {
       if (target.unflushed == 0) continue;
-      edit.needs |= kIngestedAmidWrites;
       MutexLock lock(deps_.mu);
       target.keyspace->compactions().ExpectFlushThrough(target.unflushed);
-    }
-    // An older release must not get as far as the marker.
-    if ((deps_.versions.features() & kIngestedTables) == 0) {
-      VersionEdit naming;
-      naming.needs = kIngestedTables;
-      LISSOM_RETURN_IF_ERROR(OrLatch([&] { return Apply(naming); }));
     }
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     LISSOM_RETURN_IF_ERROR(deps_.writes.LogIngestion(sequences_));

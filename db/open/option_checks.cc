@@ -11,7 +11,6 @@
 #include "db/open/options_heading.h"
 #include "db/open/options_io.h"
 #include "db/options/family_options.h"
-#include "db/options/saved_text.h"
 #include "lissom/clock.h"
 #include "table/format/internal_key.h"
 #include "util/error.h"
@@ -130,8 +129,7 @@ absl::Status SettingsAtOpen::SaveIfResultsChange() const {
   FileSystem& files = *options_.file_system;
   // A crash may have left it. If it cannot be removed, the next step fails.
   files.RemoveFile(OptionsTempFileName(directory_), {}).IgnoreError();
-  LISSOM_RETURN_IF_ERROR(
-      WriteSavedText(files, directory_, ToSavedText(options_.ToText())));
+  LISSOM_RETURN_IF_ERROR(WriteSavedText(files, directory_, options_.ToText()));
   return files.SyncDirectory(directory_);
 }
 

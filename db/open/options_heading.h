@@ -31,7 +31,7 @@ inline absl::StatusOr<bool> HasForeignOptionsFile(
   std::array<char, 48> scratch{};
   LISSOM_ASSIGN_OR_RETURN(const std::string_view start,
                           file->Read(0, scratch.size(), scratch.data(), {}));
-  return !std::string_view(kOptionsHeading).starts_with(start) &&
+  return !kOptionsHeading.starts_with(start) &&
          start.find_first_not_of('\0') != std::string_view::npos;
 }
 

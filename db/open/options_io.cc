@@ -42,15 +42,17 @@ absl::Status DamagedOptionsError(
       {.kind = ErrorKind::kCorruption, .file = path});
 }
 
-std::string ChecksumLine(std::string_view text) {
-  return absl::StrCat("# But use_saved_options does apply it. Checksum: ",
-                      absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
+// The checksum lines of all releases end like this.
+std::string ChecksumEnd(std::string_view text) {
+  return absl::StrCat(
+      "it. Checksum: ", absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
 }
 
-// Either half is enough, so that damage does not make a comment of this line.
+// Either half of an old line is enough, so that corruption does not turn it
+// into a comment.
 bool IsChecksumLine(std::string_view line) {
   return line.starts_with("# But use_saved_options") ||
-         line.find("apply it. Checksum: ") != line.npos;
+         line.find("it. Checksum: ") != line.npos;
 }
 
 // Returns a line without its comment, its end, and the blanks around it.
@@ -75,8 +77,9 @@ bool AppendContent(std::string_view line, std::string& text) {
 // The checksum also covers `last_line`, which follows `body`.
 std::optional<std::string> SavedTextIn(std::string_view body,
                                        std::string_view last_line) {
-  const std::string_view below_first = body.substr(body.find('\n') + 1);
-  if (body.starts_with(ChecksumLine(below_first))) {
+  std::string_view below_first = body;
+  if (const std::string_view first = TakeLine(below_first);
+      first.ends_with(ChecksumEnd(below_first))) {
     return std::string(below_first);
   }
   std::string text;
@@ -90,7 +93,7 @@ std::optional<std::string> SavedTextIn(std::string_view body,
   const bool is_whole =
       checksum_line.empty()
           ? text.find("min_blob_size ") != text.npos
-          : checksum_line == ChecksumLine(text + std::string(last_line));
+          : checksum_line.ends_with(ChecksumEnd(text + std::string(last_line)));
   if (!is_whole) return std::nullopt;
   return text;
 }
@@ -171,7 +174,8 @@ bool LacksFamily(FileSystem& files, const std::string& directory,
 }  // namespace
 
 std::string OptionsFileBytes(std::string_view text) {
-  return absl::StrCat(kOptionsHeading, ChecksumLine(text), ToAbsl(text));
+  return absl::StrCat(ToAbsl(kOptionsHeading), "# Do not edit ",
+                      ChecksumEnd(text), ToAbsl(text));
 }
 
 absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
@@ -198,10 +202,13 @@ absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
                           ReadOptionsFile(files, directory));
   if (all.empty()) return std::string();
   const std::string_view bytes = all;
-  const std::string_view heading = kOptionsHeading;
+  const bool is_old = bytes.starts_with(kOldOptionsHeading);
+  const std::string_view heading =
+      is_old ? kOldOptionsHeading : kOptionsHeading;
   if (!bytes.starts_with(heading)) return DamagedOptionsError(directory);
   std::optional<std::string> text = WholeTextIn(bytes.substr(heading.size()));
   if (!text.has_value()) return DamagedOptionsError(directory);
+  if (is_old) text = FromOldText(*text);
   if (bytes.find(kAdditionsLine) == bytes.npos) return *std::move(text);
   // A writer may have added the family meanwhile.
   if (LacksFamily(files, directory, *text) &&

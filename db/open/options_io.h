@@ -2,7 +2,7 @@
 //
 //   kOptionsHeading
 //   a comment with the XXH3-64 of the text; version 0.3 did not write it
-//   the text, from ToSavedText (db/options/saved_text.h)
+//   the text, from Options::ToText
 //
 // While many column families are created, the text ends with a comment that
 // announces *additions*. Each is the section of a family, and then a comment

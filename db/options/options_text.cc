@@ -124,10 +124,10 @@ absl::StatusOr<Options> ReadOptionsText(std::string_view text,
     text.remove_prefix(kByteOrderMark.size());
   }
   // Only the first line is compared, because a copy may have other line ends.
-  const std::string_view heading = kOptionsHeading;
+  const std::string_view heading = kOldOptionsHeading;
   std::string of_file;
   if (text.starts_with(heading.substr(0, heading.find('\n')))) {
-    of_file = FromSavedText(text);
+    of_file = FromOldText(text);
     text = of_file;
   }
   OptionsReader reader(base);

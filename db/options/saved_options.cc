@@ -13,7 +13,6 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/table_generation.h"
 
 namespace lissom {
 namespace {
@@ -66,8 +65,6 @@ std::shared_ptr<const MergeOperator> FindOperator(const Options& options,
 absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
   SavedOptions saved;
   if (text.empty()) return saved;
-  const std::string lines = FromSavedText(text);
-  text = lines;
   auto* section = &saved.lines_[kTopFamily];
   while (!text.empty()) {
     const std::string_view line = WithoutBlanks(TakeLine(text));
@@ -104,12 +101,9 @@ absl::Status SavedOptions::ApplyTo(Options& options,
   LISSOM_RETURN_IF_ERROR(
       ApplyToFamily(kTopFamily, options, options, &options, stand_ins));
   for (auto& [family, its] : options.column_families) {
-    if (Has(family)) {
-      LISSOM_RETURN_IF_ERROR(
-          ApplyToFamily(family, options, its, nullptr, stand_ins));
-    } else {
-      KeepTableGeneration(options, its);
-    }
+    if (!Has(family)) continue;
+    LISSOM_RETURN_IF_ERROR(
+        ApplyToFamily(family, options, its, nullptr, stand_ins));
   }
   return absl::OkStatus();
 }
@@ -218,19 +212,6 @@ std::string SavedOptions::ExpiryOf(const std::string& family) const {
   const std::string* const value =
       Has(family) ? Find(family, "expire_after") : nullptr;
   return value == nullptr ? "0" : *value;
-}
-
-void KeepTableGeneration(const ColumnFamilyOptions& of_default,
-                         ColumnFamilyOptions& family) {
-  if (family.compression != ColumnFamilyOptions().compression) return;
-  const std::vector<Compression>& levels = of_default.compression;
-  // A list such as `none` does not tell its release. With it, 0.4.0 and 0.5.0
-  // gave frames to new families.
-  family.compression =
-      IsDefaultOfItsGeneration(levels)
-          ? levels
-          : DefaultCompressionOf(
-                std::max(GenerationOf(levels), TableGeneration::kFrames));
 }
 
 bool ChangesResults(std::string_view name) {

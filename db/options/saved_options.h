@@ -1,4 +1,4 @@
-// SavedOptions are the settings in a text of ToSavedText. A setting is an
+// SavedOptions are the settings in a text of Options::ToText. A setting is an
 // option that belongs to the data, and not to the process that opens them: see
 // DBOptions::use_saved_options. Unlike Options::FromText, this class accepts
 // names of objects that only another program has, and options of newer
@@ -86,11 +86,6 @@ class SavedOptions {
   // The values by family and option.
   std::map<std::string, std::map<std::string, std::string, std::less<>>> lines_;
 };
-
-// For a family without saved settings. If its compression is at the default, it
-// gets one that suits the release whose format the default family keeps.
-void KeepTableGeneration(const ColumnFamilyOptions& of_default,
-                         ColumnFamilyOptions& family);
 
 // Does the option of this name decide what reads return?
 bool ChangesResults(std::string_view name);

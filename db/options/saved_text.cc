@@ -7,12 +7,6 @@
 #include "util/strings.h"
 
 namespace lissom {
-namespace {
-
-constexpr std::string_view kPackedMark = "; auto = with packed values";
-constexpr std::string_view kCompressionStart = "compression = ";
-
-}  // namespace
 
 std::string_view TakeLine(std::string_view& text) {
   const std::string_view line =
@@ -30,29 +24,14 @@ std::string_view WithoutComment(std::string_view line) {
   return line;
 }
 
-std::string ToSavedText(std::string_view text) {
-  std::string saved;
-  while (!text.empty()) {
-    const std::string_view line = TakeLine(text);
-    if (!line.starts_with(kCompressionStart)) {
-      saved += line;
-    } else if (line.find("auto") != line.npos) {
-      saved.append(kPackedMark).append("\n").append(line);
-    } else {
-      saved += absl::StrReplaceAll(ToAbsl(line), {{"frames", "auto"}});
-    }
-  }
-  return saved;
-}
-
-std::string FromSavedText(std::string_view saved) {
+std::string FromOldText(std::string_view old) {
   std::string text;
   bool means_frames = true;
-  while (!saved.empty()) {
-    const std::string_view line = TakeLine(saved);
+  while (!old.empty()) {
+    const std::string_view line = TakeLine(old);
     if (line.starts_with('[')) means_frames = true;
-    if (line.starts_with(kPackedMark)) means_frames = false;
-    if (line.starts_with(kCompressionStart) &&
+    if (line.starts_with(kAutoMark)) means_frames = false;
+    if (line.starts_with("compression = ") &&
         std::exchange(means_frames, false)) {
       text += absl::StrReplaceAll(ToAbsl(line), {{"auto", "frames"}});
     } else {

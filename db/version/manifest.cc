@@ -313,15 +313,6 @@ SequenceNumber FlushedSequence(const ManifestState& state, uint32_t family) {
 
 VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
-  edit.needs =
-      state.features & ~(kExpiryJumps | kTrimmedTables | kPackedValues);
-  const auto is_ahead_of_flushes = [&state](const VersionEdit::NewTable& it) {
-    return it.level == 0 &&
-           it.table.largest_sequence > FlushedSequence(state, it.table.family);
-  };
-  if (std::ranges::none_of(state.tables, is_ahead_of_flushes)) {
-    edit.needs &= ~kIngestedAmidWrites;
-  }
   edit.comparator = state.comparator;
   edit.database_id = state.database_id;
   edit.min_log_number = state.min_log_number;
@@ -347,7 +338,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   }
   edit.expired_time = times.oldest;
   edit.expiry_jumps = std::move(times.jumps);
-  edit.needs |= edit.FeaturesOfFields();
+  edit.needs = kCurrentFormat | state.features | edit.FeaturesOfFields();
   return edit;
 }
 

@@ -1,16 +1,15 @@
 #include "db/version/version_edit.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
 #include "db/version/version.h"
-#include "table/format/format.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/write_times.h"
 
 namespace lissom {
 namespace {
@@ -76,7 +75,7 @@ constexpr uint8_t kTableExpiryDue = May(27);
 constexpr uint8_t kTableOldVersionBytes = May(28);
 constexpr uint8_t kTableUnfilteredSequence = May(29);
 constexpr uint8_t kTableOlderSnapshots = May(30);
-constexpr uint8_t kTableHasLongKeys = May(31);
+// Releases 0.5.0 to 0.7.0 have written a field 31.
 constexpr uint8_t kTableTrimmedBytes = Must(32);
 constexpr uint8_t kTableHasValueDictionaries = May(33);
 constexpr uint8_t kTableCompactedBytes = Must(34);
@@ -172,7 +171,6 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumberUnlessZero(to, kTableUnfilteredSequence,
                          table.unfiltered_sequence);
   AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
-  AppendNumberUnlessZero(to, kTableHasLongKeys, table.has_long_keys ? 1 : 0);
   AppendNumberUnlessZero(to, kTableTrimmedBytes, table.trimmed_bytes);
   AppendNumberUnlessZero(to, kTableHasValueDictionaries,
                          table.has_value_dictionaries ? 1 : 0);
@@ -207,11 +205,9 @@ absl::Status SkipUnknown(absl::string_view what, uint8_t tag) {
 // Adds the feature with this name to *features. kUnimplemented: this version
 // does not know it.
 absl::Status ReadFeature(std::string_view name, Features* features) {
-  for (const FeatureName& known : kFeatureNames) {
-    if (known.name != name || (known.feature & kSupportedFeatures) == 0) {
-      continue;
-    }
-    *features |= known.feature;
+  const auto* const known = std::ranges::find(kFeatureNames, name);
+  if (known != std::end(kFeatureNames)) {
+    *features |= Features{1} << (known - std::begin(kFeatureNames));
     return absl::OkStatus();
   }
   return absl::UnimplementedError(
@@ -395,8 +391,6 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadNumber(value, &to->unfiltered_sequence);
     case kTableOlderSnapshots:
       return ReadNumber(value, &to->older_snapshots);
-    case kTableHasLongKeys:
-      return ReadNumber(value, &to->has_long_keys);
     case kTableTrimmedBytes:
       return ReadNumber(value, &to->trimmed_bytes);
     case kTableHasValueDictionaries:
@@ -559,36 +553,19 @@ SequenceNumber VersionEdit::LargestSequence() const {
 }
 
 Features VersionEdit::FeaturesOfFields() const {
-  Features features = expired_time != 0 ? kExpiry : 0;
-  if (!expiry_jumps.empty()) features |= kExpiryJumps;
-  for (const NewTable& table : added) {
-    if (table.table.first_expiry != 0) features |= kExpiry;
-    if (WriteTimeOf(table.table.last_expiry) >= 0) features |= kWriteTimes;
-    if (!table.table.blob_files.empty()) features |= kBlobFiles;
-    if (table.table.has_long_keys) features |= kLongKeys;
-    if (table.table.trimmed_bytes != 0) features |= kTrimmedTables;
-    if (table.table.is_partial()) features |= kPartialTables;
-    if (static_cast<Codec>(table.table.codec) == Codec::kFrames) {
-      features |= kFrames;
-    } else if (static_cast<Codec>(table.table.codec) == Codec::kPacked) {
-      features |= kPackedValues;
-    }
-    if (table.table.global_sequence == 0) continue;
-    features |= kIngestedTables;
-    if (table.table.first_expiry != 0) features |= kIngestedExpiry;
-    // No write has named them.
-    if (table.table.range_deletes != 0) features |= kRangeDeletes;
-  }
-  return features;
+  const auto expires = [](const NewTable& entry) {
+    return entry.table.first_expiry != 0;
+  };
+  return expired_time != 0 || std::ranges::any_of(added, expires) ? kExpiry : 0;
 }
 
 std::string VersionEdit::Encode() const {
   std::string out;
   // First, because a reader that does not know a feature may not understand the
   // other fields either.
-  for (const FeatureName& known : kFeatureNames) {
-    if ((needs & known.feature) != 0) AppendField(&out, kNeeds, known.name);
-  }
+  ForEachFeature(needs, [&out](std::string_view name) {
+    AppendField(&out, kNeeds, name);
+  });
   if (comparator.has_value()) AppendField(&out, kComparator, *comparator);
   if (database_id.has_value()) AppendIdField(&out, kDatabaseId, *database_id);
   const auto append_optional = [&out](uint8_t tag,

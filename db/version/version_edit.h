@@ -113,7 +113,7 @@ struct VersionEdit {
 
   // The largest sequence in the edit.
   SequenceNumber LargestSequence() const;
-  // The features that a reader needs for the times and the new tables.
+  // kExpiry if the edit has a time of expiry or a table with one, and else 0.
   Features FeaturesOfFields() const;
 
   std::string Encode() const;

@@ -51,7 +51,7 @@ search_keywords = {
     "docs/tuning#write-stalls": ["write stall"],
     "docs/tuning#memory-mapped-io": ["mmap", "SIGBUS"],
     "docs/guide#erase-data-from-the-disk": ["GDPR", "erasure"],
-    "docs/upgrading#going-back": ["downgrade"],
+    "docs/upgrading": ["downgrade"],
     "docs/cluster/security": ["TLS", "SSL"],
 }
 

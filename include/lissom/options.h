@@ -520,11 +520,7 @@ struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
   // objects, such as a comparator, come from `base`. If the text is invalid, it
   // returns kInvalidArgument with a message that names the line.
   //
-  // The OPTIONS file uses the spelling of older releases, so that they can read
-  // it. In that file, the compression `auto` therefore means `frames`, unless
-  // it comes after the line `; auto = with packed values`. FromText applies
-  // this rule to any text that begins with the header comment of an OPTIONS
-  // file.
+  // It also reads the OPTIONS file of any release.
   static absl::StatusOr<Options> FromText(std::string_view text,
                                           const Options& base);
   // Parses the text with the default options as `base`.

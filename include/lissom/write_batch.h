@@ -209,8 +209,7 @@ class LISSOM_EXPORT WriteBatch {
 
   std::string rep_;
   std::vector<SavePoint> save_points_;
-  // The features that the changes need and that older releases do not support,
-  // as bits from db/version/feature.h.
+  // The features that the changes need, as bits from db/version/feature.h.
   uint32_t features_ = 0;
   Flaw flaw_ = Flaw::kNone;
   // The database that the column family handles belong to, or 0 if none were

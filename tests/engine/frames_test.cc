@@ -49,8 +49,11 @@ class FramesTest : public testing::Test {
     for (int i = 0; i < kKeys; ++i) Put(i, RandomRow(random_));
     Must(db_->Flush());
   }
-  bool NamesFrames(const std::string& path) const {
-    return (Must(ReadManifest(*disk_, path)).features & kFrames) != 0;
+  bool HasFrames(const std::string& path) const {
+    return std::ranges::any_of(
+        Must(ReadManifest(*disk_, path)).tables, [](const auto& entry) {
+          return static_cast<Codec>(entry.table.codec) == Codec::kFrames;
+        });
   }
   void ExpectContent(DB& db, const ReadOptions& read = {}) {
     for (auto it = content_.begin(); it != content_.end(); ++it) {
@@ -105,10 +108,10 @@ TEST_F(FramesTest, AreSmallerAndNamedOnlyWhenATableHasThem) {
   options_.compression = {Compression::Zstd(-1)};
   Fill();
   const double old_ratio = db_->GetMetrics().CompressionRatio();
-  EXPECT_FALSE(NamesFrames("/db"));
+  EXPECT_FALSE(HasFrames("/db"));
   Must(db_->SetOptions({{"compression", "auto"}}));
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
-  EXPECT_TRUE(NamesFrames("/db"));
+  EXPECT_TRUE(HasFrames("/db"));
   EXPECT_GT(db_->GetMetrics().CompressionRatio(), 1.2 * old_ratio);
   ExpectContent(*db_);
   ExpectContent(*db_, {.verify_checksums = false});
@@ -125,7 +128,7 @@ TEST_F(FramesTest, ASeekDecodesAPartOfABlockAndGoesOnInBothDirections) {
     for (int i = 0; i < kKeys; i += 20) Put(i, RandomRow(random_));
   }
   Must(db_->Flush());
-  ASSERT_TRUE(NamesFrames("/db"));
+  ASSERT_TRUE(HasFrames("/db"));
   uint64_t rests = 0;
   SyncPoints::Set("BlockFetcher:FetchRest", [&] { ++rests; });
   const absl::Cleanup clear = [] { SyncPoints::ClearAll(); };
@@ -181,7 +184,7 @@ TEST_F(FramesTest, ThatDecodeWronglyAreCountedLoggedAndNotStored) {
   const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
   ExpectContent(*db_, {.fill_cache = false});
-  EXPECT_TRUE(NamesFrames("/db"));
+  EXPECT_TRUE(HasFrames("/db"));
   // The trial of the first blocks has fewer than 300 frames.
   const int failures = frames / 300;
   ASSERT_GT(failures, 1);
@@ -238,7 +241,7 @@ TEST_F(FramesTest, AreNotForSmallTables) {
   options_.target_file_size_base = 500 << 10;
   Fill();
   Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
-  EXPECT_FALSE(NamesFrames("/db"));
+  EXPECT_FALSE(HasFrames("/db"));
 }
 
 TEST_F(FramesTest, EnterAFullCacheIfTheyAreReadOften) {
@@ -292,7 +295,7 @@ TEST_F(FramesTest, GoIntoFollowersCheckpointsAndBackups) {
   Must(backups->VerifyBackup(id));
   Must(backups->RestoreBackup(id, "/restored", disk_));
   for (const char* path : {"/checkpoint", "/restored"}) {
-    EXPECT_TRUE(NamesFrames(path));
+    EXPECT_TRUE(HasFrames(path));
     EXPECT_TRUE(ContentAt(options_, path) == content_);
   }
 }
@@ -307,7 +310,7 @@ TEST_F(FramesTest, AreIngestedWithNewSequences) {
   Must(file->Finish());
   const std::string files[] = {"/file"};
   Must(db_->IngestExternalFiles({}, files));
-  EXPECT_TRUE(NamesFrames("/db"));
+  EXPECT_TRUE(HasFrames("/db"));
   ExpectContent(*db_);
   Must(db_->CompactRange({}, {}, {}));
   ExpectContent(*db_);
@@ -387,7 +390,7 @@ TEST_F(FramesTest, KeepTheirCodecInARepairWithoutManifest) {
   Must(db_->Close());
   Must(disk_->RemoveFile(FilesWith(*disk_, "MANIFEST").at(0), {}));
   Must(DB::Repair(options_, "/db"));
-  EXPECT_TRUE(NamesFrames("/db"));
+  EXPECT_TRUE(HasFrames("/db"));
   EXPECT_TRUE(ContentAt(options_, "/db") == content_);
 }
 

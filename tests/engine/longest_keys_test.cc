@@ -1,5 +1,5 @@
-// Keys over 1 MiB, up to the limit. They work like all others, and the manifest
-// names their feature, however they come into a database.
+// Keys over 1 MiB, up to the limit. They work like all others, however they
+// come into a database.
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -11,8 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "db/version/feature.h"
-#include "db/version/manifest.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
@@ -20,6 +18,7 @@
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
+#include "table/format/internal_key.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
@@ -62,12 +61,6 @@ class LongestKeys : public testing::Test {
   void Reopen() {
     db_.reset();
     db_ = OpenDb(options_);
-  }
-
-  bool IsNamed(const std::string& path = "/db") {
-    const absl::StatusOr<ManifestState> state = ReadManifest(*disk_, path);
-    EXPECT_OK(state);
-    return state.ok() && (state->features & kLongKeys) != 0;
   }
 
   std::string PathWith(std::string_view part) {
@@ -117,7 +110,7 @@ class LongestKeys : public testing::Test {
   std::unique_ptr<DB> db_;
 };
 
-TEST_F(LongestKeys, AreNamedOnEveryWayInAndShorterOnesAreNot) {
+TEST_F(LongestKeys, AreAcceptedOnEveryWayIn) {
   std::string key;
   const std::map<std::string, std::function<absl::Status()>> ways = {
       {"put", [&] { return db_->Put({}, key, "v"); }},
@@ -172,15 +165,13 @@ TEST_F(LongestKeys, AreNamedOnEveryWayInAndShorterOnesAreNot) {
       UseNewDisk();
       Reopen();
       ASSERT_OK(way());
-      EXPECT_EQ(IsNamed(), is_long);
       Reopen();
-      EXPECT_EQ(IsNamed(), is_long);
       EXPECT_OK(db_->VerifyChecksums());
     }
   }
 }
 
-TEST_F(LongestKeys, AreNotNamedIfTheyAreNotWritten) {
+TEST_F(LongestKeys, AreAcceptedAsBoundsAndRejectedBeyondTheLimit) {
   Reopen();
   const std::string key = Longest('a');
   EXPECT_TRUE(IsNotFound(db_->Get(key).status()));
@@ -196,10 +187,11 @@ TEST_F(LongestKeys, AreNotNamedIfTheyAreNotWritten) {
   ASSERT_OK(db_->Write({}, batch));
   ASSERT_OK(db_->CompactRange({}, "a", key));
   Reopen();
-  EXPECT_FALSE(IsNamed());
+  EXPECT_EQ(db_->Get("long value").value_or(""), key);
+  EXPECT_TRUE(IsNotFound(db_->Get(key).status()));
 }
 
-TEST_F(LongestKeys, AreNamedBeforeAPowerCutCanLeaveThem) {
+TEST_F(LongestKeys, SurviveAPowerCutOnceAcknowledged) {
   const auto recorded = std::make_shared<MemoryFileSystem>();
   Use(recorded);
   Reopen();
@@ -214,12 +206,10 @@ TEST_F(LongestKeys, AreNamedBeforeAPowerCutCanLeaveThem) {
          {CrashPolicy::Everything(), CrashPolicy::Torn(seed_ + n)}) {
       SCOPED_TRACE(std::to_string(n) + " " + ToString(policy));
       Use(recorded->CrashImage(n, policy));
-      const bool was_named = IsNamed();
       Reopen();
       ASSERT_NE(db_, nullptr);
       const std::string content = Content();
-      EXPECT_TRUE(content.empty() ? n < acknowledged
-                                  : content == "a1" && was_named);
+      EXPECT_TRUE(content.empty() ? n < acknowledged : content == "a1");
     }
   }
 }
@@ -261,7 +251,7 @@ TEST_F(LongestKeys, CanBeDeletedIfTheirTableExceedsTheLimitOfSpace) {
   EXPECT_EQ(Content(), "a1");
 }
 
-TEST_F(LongestKeys, AreNamedAgainByARepairWithoutTheManifest) {
+TEST_F(LongestKeys, AreKeptByARepairWithoutTheManifest) {
   for (const bool is_flushed : {false, true}) {
     UseNewDisk();
     Reopen();
@@ -272,28 +262,10 @@ TEST_F(LongestKeys, AreNamedAgainByARepairWithoutTheManifest) {
     db_.reset();
     ASSERT_OK(disk_->RemoveFile(PathWith("MANIFEST-"), {}));
     ASSERT_OK(DB::Repair(options_, "/db"));
-    EXPECT_TRUE(IsNamed());
     Reopen();
     ASSERT_NE(db_, nullptr);
     EXPECT_EQ(Content(), "a1");
   }
-}
-
-// The log is whole, so the repair keeps it.
-TEST_F(LongestKeys, AreNamedAgainByARepairIfOnlyThatEditIsLost) {
-  Reopen();
-  ASSERT_OK(db_->Put({}, "a", "1"));
-  ASSERT_OK(db_->Flush());
-  ASSERT_OK(db_->WaitForIdle());
-  const std::string manifest = PathWith("MANIFEST-");
-  const absl::StatusOr<std::string> before = disk_->GetBytes(manifest);
-  ASSERT_OK(before);
-  ASSERT_OK(db_->Put({}, KeyOf(kMaxShortKeyBytes + 1, 'b'), "2"));
-  Use(disk_->Clone());
-  ASSERT_OK(disk_->SetBytes(manifest, *before));
-  ASSERT_OK(disk_->FlipBit(PathWith(".sst"), 8));
-  ASSERT_OK(DB::Repair(options_, "/db"));
-  EXPECT_TRUE(IsNamed());
 }
 
 TEST_F(LongestKeys, AreSavedFromADamagedTable) {
@@ -307,15 +279,14 @@ TEST_F(LongestKeys, AreSavedFromADamagedTable) {
   db_.reset();
   ASSERT_OK(disk_->FlipBit(PathWith(".sst"), 8000));
   ASSERT_OK(DB::Repair(options_, "/db"));
-  EXPECT_TRUE(IsNamed());
   Reopen();
   ASSERT_NE(db_, nullptr);
   EXPECT_EQ(Content(), "b2");
 }
 
 #ifdef LISSOM_CHECKS
-// The follower gets the key from the log, without the edit that names it.
-TEST_F(LongestKeys, AreNamedInTheCopiesOfAFollower) {
+// The follower gets the key from the WAL, after it has read the manifest.
+TEST_F(LongestKeys, AreInTheCopiesOfAFollower) {
   Reopen();
   const auto follower = DB::OpenReadOnly(options_, "/db");
   ASSERT_OK(follower);
@@ -330,11 +301,11 @@ TEST_F(LongestKeys, AreNamedInTheCopiesOfAFollower) {
   std::string path = "/copy";
   for (DB* const source : {follower->get(), db_.get()}) {
     ASSERT_OK(source->CreateCheckpoint({}, path += "1"));
-    EXPECT_TRUE(IsNamed(path));
+    EXPECT_OK(DB::OpenReadOnly(options_, path).value()->Get(key));
     const absl::StatusOr<BackupInfo> backup = (*backups)->CreateBackup(*source);
     ASSERT_OK(backup);
     ASSERT_OK((*backups)->RestoreBackup(backup->id, path += "2", disk_));
-    EXPECT_TRUE(IsNamed(path));
+    EXPECT_OK(DB::OpenReadOnly(options_, path).value()->Get(key));
   }
 }
 #endif

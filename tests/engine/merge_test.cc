@@ -202,7 +202,7 @@ TEST_F(MergeTest, AnOperatorThatIsNotUsedMarksNothing) {
   Open();
   ASSERT_OK(db_->Put({}, "k", "1"));
   Open();
-  EXPECT_EQ(Manifest().features, 0u);
+  EXPECT_EQ(Manifest().features, kCurrentFormat);
   EXPECT_EQ(MergeOperatorOf(Manifest()), "");
   Options options = Common();
   options.merge_operator = nullptr;
@@ -217,7 +217,7 @@ TEST_F(MergeTest, TheManifestNamesTheOperatorBeforeTheFirstMerge) {
   const auto image = files_->CrashImageNow(CrashPolicy::SyncedOnly());
   const auto state = ReadManifest(*image, "/db");
   ASSERT_OK(state);
-  EXPECT_EQ(state->features, kMergeOperators);
+  EXPECT_EQ(state->features, kCurrentFormat | kMergeOperators);
   EXPECT_EQ(MergeOperatorOf(*state), "test.Append");
 }
 

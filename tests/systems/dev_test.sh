@@ -84,14 +84,6 @@ echo 'CMAKE_CXX_COMPILER:FILEPATH=/usr/bin/clang++-22' >"$work/build/test/CMakeC
 dev 0 -- test
 lacks --fresh
 
-# The words of earlier releases are accepted, but not advertised.
-dev 0 -- check --tidy-base HEAD benchmarks --tidy-part engine --tidy-all
-shows "clang: no warnings"
-dev 1 -- check --tidy-base
-shows "needs a value"
-dev 0 -- help
-lacks --tidy-
-
 # The bindings share the engine of the release, and are still found at their older place.
 mkdir "$work/build/bindings"
 dev 0 -- bindings

@@ -172,8 +172,8 @@ absl::Status DeleteWithin(DB& db, const ColumnFamily& family,
     return db.DeleteRange(WriteOptions(), family, begin, *end);
   }
   // A prefix of 0xFF has no upper bound, and in the reverse order the bounds of
-  // a prefix have the maximum length of a key. Older releases refuse a
-  // database with such bounds. So use the first and the last existing key.
+  // a prefix have the maximum length of a key. Such bounds would take megabytes
+  // in the WAL and in tables, so use the first and the last existing key.
   ReadOptions keys = bounds;
   keys.allow_unprepared_value = true;
   const std::unique_ptr<Iterator> it = db.NewIterator(keys, family);

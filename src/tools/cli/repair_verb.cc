@@ -16,7 +16,6 @@
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -57,16 +56,13 @@ struct RepairFlags {
   bool force = false;
 };
 
-// Without a manifest, Cli::DbOptions has neither the saved settings nor knows
-// that the database exists.
+// Without a manifest, Cli::DbOptions does not have the saved settings.
 Options OptionsForRepair(const Cli& cli) {
   const absl::StatusOr<std::optional<Options>> saved =
       SavedSettings(*FileSystem::Posix(), cli.directory());
   Options options = cli.DbOptions();
   options.use_saved_options = saved.ok() && saved->has_value();
-  return options.use_saved_options
-             ? options
-             : LimitedTo(TableGeneration::kBlocks, options);
+  return options;
 }
 
 absl::Status RunRepair(Cli& cli, const RepairFlags& flags) {

@@ -11,7 +11,6 @@
 #include "lissom/merge_operator.h"
 #include "util/merge_operator.h"
 #include "util/status_macros.h"
-#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -59,18 +58,17 @@ absl::StatusOr<std::optional<Options>> SavedSettings(
 std::string DumpedSettings(ColumnFamilyOptions options) {
   options.comparator = BytewiseComparator();
   options.compaction_filter_factory = nullptr;
-  // Release 0.3.0 refuses a dump with settings, so leave out older defaults,
-  // too.
-  if (IsDefaultOfItsGeneration(options.compression))
-    options.compression = ColumnFamilyOptions().compression;
   if (auto& merges = options.merge_operator; merges != nullptr)
     merges = FindStockMergeOperator(merges->Name());
-  return ToSavedText(SettingsText(std::move(options)));
+  const std::string text = SettingsText(std::move(options));
+  // A dump does not say which release has written it, so it needs the mark.
+  return FromOldText(text) == text ? text
+                                   : std::string(kAutoMark) + "\n" + text;
 }
 
 absl::StatusOr<ColumnFamilyOptions> SettingsOfDump(const std::string& text) {
   LISSOM_ASSIGN_OR_RETURN(const Options options,
-                          Options::FromText(FromSavedText(text)));
+                          Options::FromText(FromOldText(text)));
   return static_cast<const ColumnFamilyOptions&>(options);
 }
 

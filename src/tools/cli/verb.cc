@@ -38,7 +38,6 @@
 #include "util/os/system/process.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
-#include "util/table_generation.h"
 
 namespace lissom::tools {
 namespace {
@@ -578,15 +577,6 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   // After a crash OPTIONS may lack a family. It is tuned like the default one.
   if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
     options = OnlyTuningOf(static_cast<const ColumnFamilyOptions&>(*saved_));
-  }
-  // Older releases refuse later generations of tables, so a database that
-  // exists gets them only on request. It may be that of a server.
-  const bool is_saved = saved_.has_value() && stored_.contains(name);
-  if (!stored_.empty() && !is_saved) {
-    const TableGeneration latest = saved_.has_value()
-                                       ? GenerationOf(saved_->compression)
-                                       : TableGeneration::kBlocks;
-    options.compression = LimitedTo(latest, options.compression);
   }
   const bool takes_flags = !one_family_ || name == family_;
   const auto found = stored_.find(name);

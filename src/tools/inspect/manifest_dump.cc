@@ -26,14 +26,6 @@ namespace {
 
 using NewTable = VersionEdit::NewTable;
 
-// Calls visit(name) for each feature that the database uses from this edit on.
-template <typename Visit>
-void ForEachFeature(const VersionEdit& edit, Visit visit) {
-  for (const FeatureName& known : kFeatureNames) {
-    if ((edit.needs & known.feature) != 0) visit(known.name);
-  }
-}
-
 // The dump of one manifest. `path` is a file.
 class ManifestDump {
  public:
@@ -144,7 +136,7 @@ class ManifestDump {
     const auto field = [this](absl::string_view name, const auto& value) {
       sink_(absl::StrCat("  ", name, " ", value));
     };
-    ForEachFeature(edit,
+    ForEachFeature(edit.needs,
                    [&](std::string_view name) { field("uses", ToAbsl(name)); });
     if (edit.comparator.has_value()) {
       field("comparator", Shown(*edit.comparator, {}));
@@ -252,7 +244,7 @@ class ManifestDump {
     if (edit.expired_time != 0)
       line.Add("expired_time", ShownTime(edit.expired_time));
     sink_(std::move(line).Finish());
-    ForEachFeature(edit, [&](std::string_view name) {
+    ForEachFeature(edit.needs, [&](std::string_view name) {
       JsonLine needs = Line("needs");
       needs.Add("feature", name);
       sink_(std::move(needs).Finish());

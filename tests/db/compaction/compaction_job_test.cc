@@ -90,7 +90,6 @@ TEST_F(CompactionJob, AStepMayLeaveOnlyARangeDelete) {
   plan.budget = 1;
   const auto result = Run(FirstStep(plan), {10});
   ASSERT_OK(result);
-  EXPECT_EQ(result->edit.needs, kPartialTables);
   TableMetadata rest = result->edit.added.back().table;
   ASSERT_GT(rest.compacted_bytes, 1u);
   --rest.compacted_bytes;

@@ -10,9 +10,7 @@
 
 #include "absl/status/status.h"
 #include "db/bindings.h"
-#include "db/open/options_io.h"
-#include "db/version/feature.h"
-#include "db/version/manifest.h"
+#include "db/options/saved_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
@@ -142,7 +140,7 @@ TEST_F(UseSavedOptions, CommentsDoNoHarm) {
   OpenWithCarts();
   db_.reset();
   const std::string now = Must(memory_->GetBytes("/db/OPTIONS"));
-  const size_t checksum = now.find("# But");
+  const size_t checksum = now.find("# Do not edit");
   std::string old = now;  // As release 0.3.0 wrote it.
   old.erase(checksum, now.find('\n', checksum) + 1 - checksum);
   for (const std::string& good : {old, now}) {
@@ -244,7 +242,10 @@ TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
 TEST_F(UseSavedOptions, ThoseOfRelease050KeepFramesUntilTheyAreSetAnew) {
   Open();
   db_.reset();
-  Must(WriteSavedText(*memory_, "/db", "compression = auto, auto, auto\n"));
+  Must(memory_->SetBytes(
+      "/db/OPTIONS",
+      std::string(kOldOptionsHeading) +
+          "compression = auto, auto, auto\nmin_blob_size = 0\n"));
   const std::vector frames(3, Compression::Frames());
   OpenWithCarts();
   Open();
@@ -255,62 +256,21 @@ TEST_F(UseSavedOptions, ThoseOfRelease050KeepFramesUntilTheyAreSetAnew) {
   db_.reset();
   for (const std::string path : {"/db", "/copy", "/new"}) {
     const std::string file = Must(memory_->GetBytes(path + "/OPTIONS"));
-    EXPECT_THAT(file, ::testing::Not(HasSubstr("frames"))) << "0.5.0 reads it";
     for (const Options& now :
          {Must(Options::FromText(file)),
           Must(Must(DB::Open(options_, path))->GetOptions())}) {
       EXPECT_EQ(now.compression, frames) << path;
-      EXPECT_EQ(now.column_families.at("carts").compression, frames) << path;
+      EXPECT_EQ(now.column_families.at("carts").compression,
+                Options().compression)
+          << path;
     }
   }
 
   Open();
   Set({{"compression", "auto"}});
-  Must(db_->CreateColumnFamily({}, "later"));
   Open();
-  const Options now = Must(db_->GetOptions());
-  EXPECT_EQ(now.compression, std::vector{Compression::Auto()});
-  EXPECT_EQ(now.column_families.at("carts").compression, frames);
-  EXPECT_EQ(now.column_families.at("later").compression, Options().compression);
-}
-
-TEST_F(UseSavedOptions, ANewFamilyKeepsTheFormatUnlessItNamesACompression) {
-  Open();
-  for (const auto& [of_default, expected] :
-       {std::pair("none, none, zstd:-1", Compression::Zstd(-1)),
-        std::pair("zstd:3", Compression::Frames()),
-        std::pair("none, frames", Compression::Frames()),
-        std::pair("auto, frames", Compression::Auto())}) {
-    Set({{"compression", of_default}});
-    Open();
-    const ColumnFamily family = Must(db_->CreateColumnFamily({}, of_default));
-    EXPECT_EQ(Must(db_->GetOptions(family)).compression.back(), expected)
-        << of_default;
-  }
-  Set({{"compression", "frames"}});
-  ColumnFamilyOptions own;
-  own.compression = {Compression::Auto()};
-  const ColumnFamily family = Must(db_->CreateColumnFamily(own, "own"));
-  EXPECT_EQ(Must(db_->GetOptions(family)).compression, own.compression);
-}
-
-TEST_F(UseSavedOptions, ARewriteWithFramesOpensTheWayBackToRelease050) {
-  const auto close_and_find_packed = [this] {
-    db_.reset();
-    return (Must(ReadManifest(*memory_, "/db")).features & kPackedValues) != 0;
-  };
-  const std::string value(20'000, 'v');
-  Open();
-  for (const char* key : {"a", "b", "c"}) Must(db_->Put({}, key, value));
-  Must(db_->Flush());
-  EXPECT_TRUE(close_and_find_packed());
-  Open();
-  Set({{"compression", "frames"}});
-  EXPECT_TRUE(close_and_find_packed());
-  Open();
-  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
-  EXPECT_EQ(Must(db_->Get("b")), value);
-  EXPECT_FALSE(close_and_find_packed());
+  EXPECT_EQ(Must(db_->GetOptions()).compression,
+            std::vector{Compression::Auto()});
 }
 
 TEST_P(EitherWay, AnInfiniteExpiryTurnsTheSavedOneOff) {

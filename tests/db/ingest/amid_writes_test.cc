@@ -451,11 +451,6 @@ TEST(Ingester, NoMergeWithinLevel0EnclosesTheWritesBeforeIt) {
   EXPECT_EQ(world.State(), "a=3 k=1 m=4 z=0 |");
 }
 
-bool NamesAmidWrites(FileSystem& files, const std::string& path = "/db") {
-  return (ReadManifest(files, path).value().features & kIngestedAmidWrites) !=
-         0;
-}
-
 // Leaves "a=2 m=1", and the put of a in a memtable that is older than m.
 void AddAmidOneWrite(IngestWorld& world) {
   world.Put("m", "0");
@@ -463,26 +458,7 @@ void AddAmidOneWrite(IngestWorld& world) {
   world.Add("m=1");
 }
 
-TEST(Ingester, OnlyOtherWritesNeedAFeatureAndOnlyUntilTheNextOpen) {
-  IngestWorld world;
-  world.options.disable_auto_compactions = true;
-  world.options.flush_on_close = false;
-  world.Reopen();
-  for (int opens = 0; opens < 2; ++opens) {
-    world.Put("m", "0");
-    world.Add("m=1");
-    world.Put("a", "0");
-    world.Add("m=1");
-    EXPECT_FALSE(NamesAmidWrites(*world.faults));
-    AddAmidOneWrite(world);
-    ASSERT_OK(world.db->Close());
-    EXPECT_TRUE(NamesAmidWrites(*world.faults));
-    world.Reopen();
-    EXPECT_FALSE(NamesAmidWrites(*world.faults));
-  }
-}
-
-TEST(Ingester, CloseAndCheckpointsLeaveTheFeatureOut) {
+TEST(Ingester, AWriteAmidItSurvivesACheckpointAndAPowerCutInClose) {
   for (const bool copies : {false, true}) {
     const auto disk = std::make_shared<MemoryFileSystem>();
     IngestWorld world(disk);
@@ -492,27 +468,15 @@ TEST(Ingester, CloseAndCheckpointsLeaveTheFeatureOut) {
     AddAmidOneWrite(world);
     if (copies) {
       ASSERT_OK(world.db->CreateCheckpoint({}, "/copy").status());
-      EXPECT_FALSE(NamesAmidWrites(*disk, "/copy"));
     }
     const size_t begin = disk->operation_count();
     ASSERT_OK(world.db->Close());
-    EXPECT_FALSE(NamesAmidWrites(*disk));
     EXPECT_EQ(world.Count("/db", "MANIFEST"), 1u);
     for (size_t cut = begin; cut <= disk->operation_count(); ++cut) {
       IngestWorld after(disk->CrashImage(cut, CrashPolicy::SyncedOnly()));
       ASSERT_EQ(after.State(), "a=2 m=1 |") << cut;
     }
   }
-}
-
-TEST(Ingester, CloseSucceedsIfItCannotLeaveTheFeatureOut) {
-  IngestWorld world;
-  AddAmidOneWrite(world);
-  world.faults->Arm({.op = FileOp::kRename});
-  EXPECT_OK(world.db->Close());
-  EXPECT_TRUE(NamesAmidWrites(*world.faults));
-  world.Reopen();
-  EXPECT_EQ(world.State(), "a=2 m=1 |");
 }
 
 TEST(Ingester, ATransactionAmongOtherWritesConflictsWithIt) {

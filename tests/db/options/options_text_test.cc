@@ -253,21 +253,22 @@ TEST(OptionsText, DamagedTextIsRefusedOrGivesValidOptions) {
   EXPECT_GE(refused, 300);
 }
 
-TEST(SavedText, CallsFramesAutoAndMarksPackedValues) {
+TEST(SavedText, AutoMeansFramesOnlyBelowTheOldHeading) {
   const std::string text =
       "compression = auto, frames\n"
       "[family \"frames\"]\n"
       "compression = none, frames\n";
-  const std::string saved = ToSavedText(text);
-  EXPECT_EQ(saved,
-            "; auto = with packed values\n"
-            "compression = auto, frames\n"
-            "[family \"frames\"]\n"
-            "compression = none, auto\n");
+  const std::string old = std::string(kOldOptionsHeading) +
+                          "; auto = with packed values\n"
+                          "compression = auto, frames\n"
+                          "[family \"frames\"]\n"
+                          "compression = none, auto\n";
   EXPECT_THAT(Options::FromText(text)->ToText(), HasSubstr("= auto, frames\n"));
-  for (const char* const added : {"", "compression = auto"}) {
-    EXPECT_EQ(Options::FromText(kOptionsHeading + saved + added)->ToText(),
-              Options::FromText(text + added)->ToText());
+  for (const std::string& file : {old, std::string(kOptionsHeading) + text}) {
+    for (const char* const added : {"", "compression = auto"}) {
+      EXPECT_EQ(Options::FromText(file + added)->ToText(),
+                Options::FromText(text + added)->ToText());
+    }
   }
 }
 

@@ -167,8 +167,8 @@ class ClockWentBack : public ExpiryWorld {
     EXPECT_EQ(Scan(), state);
     return state;
   }
-  bool NamesTheFeature() {
-    return (ReadManifest(*disk_, "/db").value().features & kExpiryJumps) != 0;
+  bool ManifestHasJumps() {
+    return !ReadManifest(*disk_, "/db").value().expiry_jumps.empty();
   }
 };
 
@@ -296,7 +296,7 @@ TEST_F(ClockWentBack, NoNewValueGetsASequenceThatAnOlderReaderHasSeen) {
   // This saves the time, but does not sync the log.
   Ok(db_->CompactRange({.rewrite_last_level = true}, other, {}, {}));
   Open(disk_->CrashImageNow(CrashPolicy::SyncedOnly()));
-  EXPECT_TRUE(NamesTheFeature());
+  EXPECT_TRUE(ManifestHasJumps());
   Put("b", "2", 140);
   EXPECT_EQ(State(), "b=2 ");
 }
@@ -467,17 +467,17 @@ TEST_F(ClockWentBack, ABackupAndARepairKeepTheJump) {
   EXPECT_EQ(State(), "b=2 c=3 late=0 ");
 }
 
-TEST_F(ClockWentBack, OlderReleasesRefuseTheDatabaseOnlyUntilItHasCaughtUp) {
+TEST_F(ClockWentBack, TheManifestHasTheJumpOnlyUntilTheClockHasCaughtUp) {
   Begin();
   Put("c", "3", 201);
   Flush();
-  EXPECT_FALSE(NamesTheFeature());
+  EXPECT_FALSE(ManifestHasJumps());
   Put("b", "2");
   Open(disk_);
-  EXPECT_TRUE(NamesTheFeature());
+  EXPECT_TRUE(ManifestHasJumps());
   time_->SetNow(At(200));
   Open(disk_);
-  EXPECT_FALSE(NamesTheFeature());
+  EXPECT_FALSE(ManifestHasJumps());
   EXPECT_EQ(State(), "c=3 late=0 ");
 }
 

@@ -80,7 +80,6 @@ TableMetadata RandomTable(Random& random) {
   if (random.OneIn(4)) table.old_version_bytes = RandomNumber(random);
   if (random.OneIn(4)) table.unfiltered_sequence = RandomNumber(random);
   if (random.OneIn(4)) table.older_snapshots = RandomNumber(random);
-  table.has_long_keys = random.OneIn(4);
   table.has_value_dictionaries = random.OneIn(4);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
   if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
@@ -100,7 +99,7 @@ int RandomLevel(Random& random) {
 
 VersionEdit RandomEdit(Random& random) {
   VersionEdit edit;
-  if (random.OneIn(3)) edit.needs = kSupportedFeatures;
+  if (random.OneIn(3)) edit.needs = (1u << std::size(kFeatureNames)) - 1;
   if (random.OneIn(3)) edit.expired_time = RandomNumber(random);
   if (random.OneIn(3)) edit.comparator = RandomBytes(random);
   if (random.OneIn(3)) edit.database_id = random.NextFileId();
@@ -270,24 +269,25 @@ TEST(VersionEdit, AnUnknownFeatureIsRefusedByName) {
               HasSubstr("the database uses column\\x0afamilies, which"));
 }
 
-// A later version may have written them.
-TEST(VersionEdit, AFeatureThatOnlyHasItsNameIsRefused) {
-  for (const FeatureName& known : kFeatureNames) {
-    VersionEdit edit;
-    edit.needs = known.feature;
-    const bool is_supported = (known.feature & kSupportedFeatures) != 0;
-    EXPECT_EQ(
-        VersionEdit::Decode(edit.Encode()).status().code(),
-        is_supported ? absl::StatusCode::kOk : absl::StatusCode::kUnimplemented)
-        << known.name;
+TEST(VersionEdit, TheFeaturesOfAllEarlierReleasesAreKnown) {
+  for (const char* const name :
+       {"merge operators", "range deletes", "column families", "expiry",
+        "ingested tables", "blob files", "ingested expiry", "frames",
+        "expiry after the clock went back", "keys over 1 MiB",
+        "tables ingested amid writes", "trimmed tables", "packed values"}) {
+    const std::string bytes = Field(kMust | 11, name);
+    EXPECT_EQ(VersionEdit::Decode(bytes).value_or(VersionEdit()).Encode(),
+              bytes);
   }
 }
 
 TEST(VersionEdit, FeaturesComeFirstAndByName) {
   VersionEdit edit = EditWithTable();
   const std::string rest = edit.Encode();
-  edit.needs = kMergeOperators | kRangeDeletes | kColumnFamilies;
-  EXPECT_EQ(edit.Encode(), Field(kMust | 11, "merge operators") +
+  edit.needs =
+      kCurrentFormat | kMergeOperators | kRangeDeletes | kColumnFamilies;
+  EXPECT_EQ(edit.Encode(), Field(kMust | 11, "the format of release 0.8.0") +
+                               Field(kMust | 11, "merge operators") +
                                Field(kMust | 11, "range deletes") +
                                Field(kMust | 11, "column families") + rest);
 }

@@ -88,12 +88,13 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
   set->RecordExpiredTimesOf([&now] { return ExpiredTimes{.oldest = now}; });
   const auto says = [&](ExpiryTime time, Features features) {
     const ManifestState state = *ReadManifest(*file_system, kDirectory);
-    return state.expired_time == time && state.features == features;
+    return state.expired_time == time &&
+           state.features == (kCurrentFormat | features);
   };
   EXPECT_OK(set->Apply({}));
   EXPECT_TRUE(says(0, 0));
   now = 50;
-  EXPECT_EQ(SnapshotOf(set->PinState().state).needs, kExpiry);
+  EXPECT_EQ(SnapshotOf(set->PinState().state).needs, kCurrentFormat | kExpiry);
   EXPECT_OK(set->Apply({}));
   EXPECT_TRUE(says(50, kExpiry));
   now = 40;
@@ -114,13 +115,12 @@ TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
   EXPECT_TRUE(says(70, kExpiry));
 }
 
-TEST(VersionSet, AnIngestedTableNamesItsFeatures) {
+TEST(VersionSet, AnIngestedTableHasItsLargestSequenceNumberAsTheGlobalOne) {
   const auto set = CreateNew(NewFileSystem());
   VersionEdit edit = Adding(1, "7[a-c]@19-20");
   edit.added[0].table.global_sequence = 20;
   edit.added[0].table.range_deletes = 1;
   ASSERT_OK(set->Apply(edit));
-  EXPECT_EQ(set->features(), kIngestedTables | kRangeDeletes);
   edit = Adding(1, "8[d-e]@29-30");
   edit.added[0].table.global_sequence = 29;  // Not its largest one.
   EXPECT_EQ(set->Apply(edit).code(), absl::StatusCode::kInternal);
@@ -193,11 +193,11 @@ TEST(VersionSet, LivesOnFromWhatWasRead) {
 TEST(VersionSet, TheManifestNamesFeaturesFromTheirEditOn) {
   const auto file_system = NewFileSystem();
   const auto set = CreateNew(file_system, /*roll_bytes=*/0);
-  EXPECT_EQ(set->features(), 0u);
+  EXPECT_EQ(set->features(), kCurrentFormat);
   VersionEdit edit;
   edit.needs = kMergeOperators;
   ASSERT_OK(set->Apply(edit));
-  EXPECT_EQ(set->features(), kMergeOperators);
+  EXPECT_EQ(set->features(), kCurrentFormat | kMergeOperators);
   edit = {};
   edit.families = {{.id = 0, .merge_operator = "first"}};
   ASSERT_OK(set->Apply(edit));
@@ -209,13 +209,13 @@ TEST(VersionSet, TheManifestNamesFeaturesFromTheirEditOn) {
   EXPECT_GT(set->manifest_number(), 1u);
   const auto state = ReadManifest(*file_system, kDirectory);
   ASSERT_OK(state);
-  EXPECT_EQ(state->features, kMergeOperators);
+  EXPECT_EQ(state->features, kCurrentFormat | kMergeOperators);
   EXPECT_EQ(MergeOperatorOf(*state), "second") << "it replaces the first";
   EXPECT_EQ(state->families.size(), 1u);
   const auto next =
       VersionSet::Create(DepsOn(file_system), *state, VersionEdit());
   ASSERT_OK(next);
-  EXPECT_EQ((*next)->features(), kMergeOperators);
+  EXPECT_EQ((*next)->features(), kCurrentFormat | kMergeOperators);
 }
 
 // The last change before the flush may be one of another family.

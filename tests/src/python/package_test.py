@@ -358,19 +358,15 @@ class OptionsTest(WithDatabase):
         self.assertIn("map_tables = true\n", saved)
 
     def test_frames_stay_until_the_compression_is_set_anew(self) -> None:
-        def packs() -> bool:
-            return "with packed values" in Path("db/OPTIONS").read_text()
+        def has_frames() -> bool:
+            saved = Path("db/OPTIONS").read_text().partition("[")[0]
+            return "compression = frames\n" in saved
 
         self.reopen(compression="frames")
         self.reopen()
-        self.db.family("later", create=True)
-        self.assertFalse(packs())
-        self.db.family("later", compression="auto")
-        self.assertTrue(packs())
-        self.db.drop_family("later")
-        self.assertFalse(packs())
+        self.assertTrue(has_frames())
         self.reopen(compression="auto")
-        self.assertTrue(packs())
+        self.assertFalse(has_frames())
 
     def test_an_option_returns_to_its_default_and_others_stay(self) -> None:
         self.reopen(expire_after=3600.5)
@@ -736,7 +732,6 @@ class FilesTest(WithDatabase):
         self.assertEqual(Path("db/LOG").read_text().count("\n"), 1)
         self.reopen(keep_log_file_num=3)
         self.db.close()
-        # Older releases would not know these options.
         self.assertNotIn("_log_", Path("db/OPTIONS").read_text())
         lissom.destroy("db")
         self.assertEqual({file.read_text() for file in Path("db").iterdir()},

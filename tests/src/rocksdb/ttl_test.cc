@@ -84,16 +84,6 @@ class CTtl : public c_helpers::CFixture {
     return ErrorOf(rocksdb_merge, db_, write_, key.data(), key.size(),
                    "\1\0\0\0\0\0\0", 8u);
   }
-  // Does a manifest name the feature that keeps older releases out?
-  bool NeedsWriteTimes() const {
-    for (const auto& entry : std::filesystem::directory_iterator(path_)) {
-      if (entry.path().filename().string().starts_with("MANIFEST") &&
-          ReadFile(entry.path()).find("write times") != std::string::npos) {
-        return true;
-      }
-    }
-    return false;
-  }
 
   const int64_t now_ = absl::ToUnixSeconds(absl::Now());
 };

@@ -34,24 +34,36 @@ Sizes SizesIn(const std::string& text) {
 }
 
 TEST(SavedBlobSizes, AreReadBesideObjectsThatOnlyTheUsersProgramHas) {
-  EXPECT_EQ(SizesIn(std::string(kOptionsHeading) + "comparator = my.Order\n"
-                                                   "min_blob_size = 16\n"
-                                                   "[family \"other\"]\n"
-                                                   "merge_operator = my.Sum\n"
-                                                   "min_blob_size = 0\n"),
-            (Sizes{{"default", 16}, {"other", 0}}));
+  EXPECT_EQ(
+      SizesIn(std::string(kOldOptionsHeading) + "comparator = my.Order\n"
+                                                "min_blob_size = 16\n"
+                                                "[family \"other\"]\n"
+                                                "merge_operator = my.Sum\n"
+                                                "min_blob_size = 0\n"),
+      (Sizes{{"default", 16}, {"other", 0}}));
 }
 
 TEST(SavedBlobSizes, AreUnknownIfTheFileIsMissingDamagedOrForeign) {
   MemoryFileSystem empty;
   EXPECT_EQ(SavedBlobSizes(empty, "/db"), Sizes{});
-  const std::string heading = kOptionsHeading;
+  const std::string heading(kOldOptionsHeading);
   for (const std::string& text :
        {std::string("# Not by lissom.\nmin_blob_size = 16\n"),
         heading + "min_blob_size = 16",  // It may have been 1600.
         heading + "min_blob_size = many\n", heading + "block_size = 4096\n"}) {
     EXPECT_EQ(SizesIn(text), Sizes{}) << text;
   }
+}
+
+TEST(DumpedSettings, KeepTheCompressionAndReadThatOfOlderDumps) {
+  for (const Compression level : {Compression::Auto(), Compression::Frames()}) {
+    ColumnFamilyOptions options;
+    options.compression = {Compression::None(), level};
+    EXPECT_EQ(SettingsOfDump(DumpedSettings(options)).value().compression,
+              options.compression);
+  }
+  EXPECT_EQ(SettingsOfDump("compression = auto\n").value().compression.back(),
+            Compression::Frames());
 }
 
 }  // namespace
