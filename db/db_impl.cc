@@ -142,7 +142,7 @@ void DbImpl::Start() {
       std::max(space_.WantedReserve(sizes.logs),
                sizes.free < sizes.reserved ? sizes.reserved : 0));
   space_.MeasureFree();
-  tuner_.file().Start();
+  tuner_.Start();
 }
 
 absl::Status DbImpl::Close() {
@@ -198,7 +198,9 @@ std::shared_ptr<Family> DbImpl::FindFamily(std::string_view name) {
 absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
   if (closed()) return ClosedError();
-  return tuner_.CreateFamily(options, name);
+  absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
+  if (family.ok()) tuner_.NoteFamilies();
+  return family;
 }
 
 absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {

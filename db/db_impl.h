@@ -230,7 +230,7 @@ class DbImpl final : public DbCore,
   Ingester ingester_{deps_, *this, backpressure_};
   Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
   MetricsReporter reporter_{deps_, backpressure_, submitter_, *batch_bytes()};
-  Closer closer_{deps_, tuner_.file()};
+  Closer closer_{deps_, tuner_};
 };
 
 }  // namespace lissom

@@ -67,6 +67,7 @@ void Closer::FinishClose() {
     });
   }
   Quietly([this] { deps_.compactions.CompactLittle(); });
+  tuner_.Close();
   // No exception may leave this function: other threads wait for close_status_.
   absl::Status status = Guarded([this] { return CloseDurably(); });
   // If the files were removed or replaced meanwhile, what was written to them
@@ -79,7 +80,6 @@ void Closer::FinishClose() {
   deps_.cleaner.DeleteObsoleteFiles();
   deps_.reserve.Leave(
       deps_.space.WantedReserve(needs_logs_ ? deps_.writes.wal_bytes() : 0));
-  options_file_.Close();
   LogQuietly(*deps_.options.info_log,
              status.ok() ? LogLevel::kInfo : LogLevel::kError,
              "closed: ", status);

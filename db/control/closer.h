@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "db/control/memtable_sealer.h"
-#include "db/control/options_file.h"
+#include "db/control/tuner.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -39,8 +39,7 @@ class Closer {
   // Smaller logs are replayed in a few hundredths of a second.
   static constexpr uint64_t kMinLogBytesToFlush = uint64_t{4} << 20;
 
-  Closer(const CloserDeps& deps, OptionsFile& options_file)
-      : deps_(deps), options_file_(options_file) {}
+  Closer(const CloserDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
 
   // DB::Close.
   absl::Status Close();
@@ -55,7 +54,7 @@ class Closer {
   absl::Status FlushClosedLogs();
 
   const CloserDeps deps_;
-  OptionsFile& options_file_;
+  Tuner& tuner_;
   // Only the call that finishes the close uses these.
   bool flushes_ = false;      // ShouldFlush has said so.
   bool needs_logs_ = true;    // The next open will replay them.

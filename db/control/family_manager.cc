@@ -6,24 +6,21 @@
 #include "db/jobs/job_output.h"
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
+#include "db/options/saved_options.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
-namespace {
 
-// What the manifest says of a family before its first merge.
-VersionEdit::Family Describe(const Family& family) {
+VersionEdit::Family DescriptionOf(const Family& family) {
   VersionEdit::Family description{.id = family.id};
   if (family.id == 0) return description;
   description.name = family.name;
   description.comparator = family.keyspace().order().comparator().Name();
   return description;
 }
-
-}  // namespace
 
 void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
   for (FamilyParts& parts : existing) {
@@ -98,7 +95,9 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     deps_.versions.AddFamily(std::move(source));
     VersionEdit edit;
     edit.needs = kColumnFamilies;
-    edit.families.push_back(Describe(*family));
+    edit.families.push_back(DescriptionOf(*family));
+    edit.families.back().settings =
+        SettingsForManifest(family->id, family->options, deps_.options);
     return InstallFamilies(edit, deps_.families.Adding(family));
   }));
   // The family exists, so nothing may fail any more.
@@ -193,7 +192,7 @@ absl::Status FamilyManager::NameFeatures(Features features,
         family->operator_is_named.load(std::memory_order_relaxed)) {
       continue;
     }
-    VersionEdit::Family description = Describe(*family);
+    VersionEdit::Family description = DescriptionOf(*family);
     description.merge_operator =
         family->keyspace().options().merge_operator->Name();
     edit.families.push_back(std::move(description));

@@ -32,6 +32,9 @@ using FamilyManagerDeps = DepsOn<part::Owner, part::Options, part::Directory,
                                  part::Versions, part::Space, part::Writes,
                                  part::State, part::Families, part::Output>;
 
+// Identifies a family in an edit, without its merge operator and its settings.
+VersionEdit::Family DescriptionOf(const Family& family);
+
 class FamilyManager {
  public:
   explicit FamilyManager(const FamilyManagerDeps& deps)

@@ -5,17 +5,21 @@
 #include <utility>
 #include <vector>
 
-#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
+#include "db/filename.h"
+#include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "db/open/resources.h"
-#include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
 #include "db/options/saved_options.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
+#include "util/whole_file.h"
 
 namespace lissom {
 namespace {
@@ -60,68 +64,19 @@ void UnsetSizes(const ColumnFamilyOptions& sized,
   }
 }
 
+bool FileHas(FileSystem& files, const std::string& path,
+             const std::string& bytes) {
+  const absl::StatusOr<FileInfo> info = files.GetFileInfo(path);
+  return info.ok() && info->type == FileInfo::Type::kFile &&
+         info->size == bytes.size() &&
+         ReadWholeFile(files, path).value_or("") == bytes;
+}
+
 }  // namespace
 
 Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
              Options given)
-    : deps_(deps),
-      family_manager_(family_manager),
-      given_(std::move(given)),
-      file_(deps, [this] { return OptionsToSave(); }) {
-  for (const auto& [name, its] : deps.options.column_families) {
-    if (DependsOnSavedSettings(its)) has_saved_special_ = true;
-  }
-}
-
-absl::StatusOr<ColumnFamily> Tuner::CreateFamily(
-    const ColumnFamilyOptions& options, std::string_view name) {
-  const auto create = [&](bool is_saved) {
-    absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
-    // After a failure, another attempt must not append a second section of this
-    // name.
-    if (family.ok() != is_saved) NoteFamilies();
-    return family;
-  };
-  LISSOM_RETURN_IF_ERROR(CheckFamilyName(name));
-  LISSOM_ASSIGN_OR_RETURN(const ColumnFamilyOptions sized,
-                          SizedFamilyOptions(deps_.options, options, name));
-  const std::string key(name);
-  LISSOM_ASSIGN_OR_RETURN(const bool must_save, Announce(key, sized));
-  const absl::Cleanup end = [&] {
-    MutexLock lock(deps_.mu);
-    announced_.erase(key);
-    deps_.state.SignalAll();
-  };
-  if (!must_save) return create(/*is_saved=*/false);
-  const absl::Status saved = file_.SaveFamily([&] {
-    Options alone = OptionsOfDatabase();
-    alone.column_families.emplace(key, sized);
-    return WithGivenSizes(std::move(alone));
-  });
-  // A program that keeps a file of its own under that name saves no settings.
-  if (absl::IsAlreadyExists(saved) && !deps_.options.use_saved_options) {
-    return create(/*is_saved=*/false);
-  }
-  LISSOM_RETURN_IF_ERROR(saved);
-  return create(/*is_saved=*/true);
-}
-
-absl::StatusOr<bool> Tuner::Announce(const std::string& name,
-                                     ColumnFamilyOptions sized) {
-  const bool is_special = DependsOnSavedSettings(sized);
-  MutexLock lock(deps_.mu);
-  const auto is_free = [&]() LISSOM_DB_LOCKED {
-    return !announced_.contains(name);
-  };
-  if (!is_free()) deps_.state.Await(is_free);
-  if (name == kDefaultFamilyName ||
-      deps_.families.FindByName(name) != nullptr) {
-    return FamilyExistsError(name);
-  }
-  announced_.emplace(name, std::move(sized));
-  has_saved_special_ = has_saved_special_ || is_special;
-  return has_saved_special_;
-}
+    : deps_(deps), family_manager_(family_manager), given_(std::move(given)) {}
 
 absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   {
@@ -130,6 +85,15 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
     if (deps_.families.Find(family.id) == nullptr) return DroppedFamilyError();
     if (changes.empty()) return absl::OkStatus();
     LISSOM_ASSIGN_OR_RETURN(Options options, Changed(family, changes));
+    const auto settings = [&](const Options& its) {
+      return SettingsForManifest(family.id, its,
+                                 family.id == 0 ? its : deps_.options);
+    };
+    VersionEdit::Family description = DescriptionOf(family);
+    description.settings = settings(options);
+    if (description.settings != settings(Current(family))) {
+      unrecorded_.insert_or_assign(family.id, std::move(description));
+    }
     Apply(family, std::move(options));
   }
   Quietly([&] {
@@ -139,7 +103,7 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   // Logs that are kept for feeds may exceed a lower limit.
   if (changes.contains("max_space_bytes"))
     Quietly([this] { deps_.cleaner.DeleteObsoleteFiles(); });
-  file_.SaveSoon();
+  Save(When::kSoon);
   return absl::OkStatus();
 }
 
@@ -149,13 +113,19 @@ void Tuner::ReadLimits(DBOptions& options) const {
   options.max_subcompactions = deps_.compactions.max_parts();
 }
 
-absl::StatusOr<Options> Tuner::Changed(const Family& family,
-                                       const Changes& changes) const {
-  const Keyspace& keyspace = family.keyspace();
-  const ColumnFamilyOptions& first = keyspace.options();
+Options Tuner::Current(const Family& family) const {
   Options options;
   ReadLimits(options);
-  static_cast<ColumnFamilyOptions&>(options) = keyspace.current_options();
+  options.keep_wal_bytes = deps_.options.keep_wal_bytes;
+  static_cast<ColumnFamilyOptions&>(options) =
+      family.keyspace().current_options();
+  return options;
+}
+
+absl::StatusOr<Options> Tuner::Changed(const Family& family,
+                                       const Changes& changes) const {
+  const ColumnFamilyOptions& first = family.keyspace().options();
+  Options options = Current(family);
   LISSOM_RETURN_IF_ERROR(ApplyChanges(
       changes,
       family.id == 0 ? FieldsOfDatabase(options) : FieldsOfFamily(options),
@@ -192,22 +162,16 @@ void Tuner::Apply(const Family& family, Options options) {
       std::move(static_cast<ColumnFamilyOptions&>(options)));
   deps_.writes.NeedRoom();
   deps_.compactions.NoteOptions(family.id);
-  file_.NoteChange();
+  is_copy_stale_ = true;
   deps_.state.SignalAll();  // Writers may wait at a limit that is gone.
 }
 
-Options Tuner::OptionsOfDatabase() {
+Options Tuner::GetOptions() {
   Options options = given_.WithSizesOf(deps_.options);
   MutexLock lock(deps_.mu);
   ReadLimits(options);
   static_cast<ColumnFamilyOptions&>(options) =
       deps_.families.default_keyspace().current_options();
-  return options;
-}
-
-Options Tuner::GetOptions() {
-  Options options = OptionsOfDatabase();
-  MutexLock lock(deps_.mu);
   for (const std::shared_ptr<Family>& family : deps_.families.others()) {
     options.column_families.emplace(family->name,
                                     family->keyspace().current_options());
@@ -215,20 +179,10 @@ Options Tuner::GetOptions() {
   return options;
 }
 
-Options Tuner::OptionsToSave() {
-  std::map<std::string, ColumnFamilyOptions> announced;
-  {
-    MutexLock lock(deps_.mu);
-    announced = announced_;  // First, or a family could be missed by both.
-  }
-  Options options = GetOptions();
-  options.column_families.merge(announced);
-  return WithGivenSizes(std::move(options));
-}
-
 // Sizes that Open has derived stay unset, so that the text also suits another
 // machine.
-Options Tuner::WithGivenSizes(Options options) const {
+Options Tuner::OptionsToSave() {
+  Options options = GetOptions();
   const Options given = given_.Get();
   const ColumnFamilyOptions sized = static_cast<ColumnFamilyOptions&>(options);
   options.memory_budget = given.memory_budget;
@@ -243,9 +197,88 @@ Options Tuner::WithGivenSizes(Options options) const {
 void Tuner::NoteFamilies() {
   {
     MutexLock lock(deps_.mu);
-    file_.NoteChange();
+    is_copy_stale_ = true;
   }
-  file_.SaveSoon();
+  Save(When::kSoon);
+}
+
+void Tuner::Save(When when) {
+  constexpr size_t kFewFamilies = 16;
+  bool copies = false;
+  {
+    MutexLock lock(deps_.mu);
+    if (is_saving_) {
+      // A task of the executor must not wait for a thread that may need one.
+      if (when == When::kNow) return SetTimer();
+      deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
+    }
+    if (deps_.state.closing() && when != When::kAtClose) return;
+    if (when == When::kSoon && deps_.families.others().size() > kFewFamilies) {
+      SetTimer();
+    } else {
+      copies = std::exchange(is_copy_stale_, false);
+    }
+    is_saving_ = true;
+  }
+  absl::Status status = Guarded([this] { return RecordSettings(); });
+  const absl::Status copied =
+      Guarded([&] { return copies ? WriteCopy() : absl::OkStatus(); });
+  {
+    MutexLock lock(deps_.mu);
+    if (!copied.ok()) is_copy_stale_ = true;
+    is_saving_ = false;
+    deps_.state.SignalAll();
+  }
+  status.Update(copied);
+  if (status.ok()) return;
+  LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
+             "could not save the options: ", status);
+}
+
+void Tuner::SetTimer() {
+  if (has_timer_) return;
+  has_timer_ =
+      deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kLow, [this] {
+        {
+          MutexLock lock(deps_.mu);
+          has_timer_ = false;
+        }
+        Save(When::kNow);
+      });
+}
+
+absl::Status Tuner::RecordSettings() {
+  VersionEdit edit;
+  {
+    MutexLock lock(deps_.mu);
+    for (const auto& [id, family] : unrecorded_)
+      edit.families.push_back(family);
+  }
+  if (edit.families.empty()) return absl::OkStatus();
+  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  if (absl::Status status = deps_.output.Apply(edit); !status.ok()) {
+    deps_.writes.Latch(status);  // The manifest may have a part of the edit.
+    return status;
+  }
+  MutexLock lock(deps_.mu);
+  for (const VersionEdit::Family& family : edit.families) {
+    if (unrecorded_.at(family.id) == family) unrecorded_.erase(family.id);
+  }
+  return absl::OkStatus();
+}
+
+absl::Status Tuner::WriteCopy() {
+  FileSystem& files = *deps_.options.file_system;
+  const std::string text = OptionsToSave().ToText();
+  // Most opens have the same options as the one before, and need no sync.
+  if (FileHas(files, OptionsFileName(deps_.path), OptionsFileBytes(text))) {
+    return absl::OkStatus();
+  }
+  LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
+                          HasForeignOptionsFile(files, deps_.path));
+  if (!is_foreign) return WriteSavedText(files, deps_.path, text);
+  return absl::AlreadyExistsError(
+      "OPTIONS was not written by lissom, or is corrupt; remove or rename it");
 }
 
 }  // namespace lissom

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -88,7 +87,10 @@ class Opener {
     }
     LISSOM_RETURN_IF_ERROR(EnterWhenUnlocked());
     // No setting concerns the memory or the threads, which exist by now.
-    if (exists_) LISSOM_RETURN_IF_ERROR(settings_.Read(given_));
+    if (exists_) {
+      LISSOM_ASSIGN_OR_RETURN(manifest_, ReadManifest(files(), path_));
+      LISSOM_RETURN_IF_ERROR(settings_.Read(*manifest_, given_));
+    }
     NormalizeExpiry(options_);
     OpenTableLimits limits = TableLimits(options_);
     // Each further job writes a table, and perhaps a blob file.
@@ -319,7 +321,7 @@ class Opener {
             },
         .families_bytes = CurrentMemtableShare(options_),
         .threads = ThreadsForOpen(given_)};
-    return Recover(deps);
+    return Recover(deps, std::exchange(manifest_, std::nullopt));
   }
 
   // A failed open leaves the database as it was. If a file cannot be removed,
@@ -420,17 +422,7 @@ class Opener {
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
     edit.needs = state.features;
-    // From now on flushes and compactions may write operands of the present
-    // operators. So their names replace those of operators that they are
-    // compatible with.
-    std::set<uint32_t> merged;
-    for (VersionEdit::Family family : state.manifest.families) {
-      if (family.merge_operator.empty()) continue;
-      merged.insert(family.id);
-      family.merge_operator =
-          FamilyOptionsOf(options_, family.name).merge_operator->Name();
-      edit.families.push_back(std::move(family));
-    }
+    settings_.Record(state.manifest);
     edit.min_log_number = state.manifest.next_file_number;
     edit.flushed_sequence = last;
     edit.last_sequence = last;
@@ -450,12 +442,12 @@ class Opener {
           ColumnFamilyOptions sized,
           SizedFamilyOptions(options_, FamilyOptionsOf(options_, name), name));
       sources.push_back(source);
-      families.push_back({.name = name,
-                          .options = std::move(sized),
-                          .source = source,
-                          .has_operands = merged.contains(id)});
+      families.push_back(
+          {.name = name,
+           .options = std::move(sized),
+           .source = source,
+           .has_operands = !MergeOperatorOf(state.manifest, id).empty()});
     }
-    LISSOM_RETURN_IF_ERROR(settings_.SaveIfResultsChange());
     LISSOM_ASSIGN_OR_RETURN(
         Session session,
         BeginSession(state, std::move(sources), edit, switched));
@@ -494,7 +486,7 @@ class Opener {
                 options_.memtable_rep, *options_.write_buffer_size),
             .log = std::move(log),
             .last_sequence = last,
-            .has_operands = merged.contains(0),
+            .has_operands = !MergeOperatorOf(state.manifest).empty(),
             .unremoved = std::move(unremoved),
             .families = std::move(families),
             .kept_logs = std::move(kept_logs),
@@ -523,6 +515,8 @@ class Opener {
   const BindingOptions& binding_;
   std::shared_ptr<FileHold> hold_;  // May be null.
   bool exists_ = false;
+  // For the first recovery. A failed attempt may replace the manifest.
+  std::optional<ManifestState> manifest_;
   SettingsAtOpen settings_{options_, path_, binding_.checks_saved_settings};
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<DiskReserve> reserve_;

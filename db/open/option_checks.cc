@@ -3,11 +3,11 @@
 #include <cstdint>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/family/family.h"
-#include "db/filename.h"
 #include "db/open/options_heading.h"
 #include "db/open/options_io.h"
 #include "db/options/family_options.h"
@@ -19,11 +19,16 @@
 
 namespace lissom {
 
-absl::Status SettingsAtOpen::Read(Options& given) {
+absl::Status SettingsAtOpen::Read(const ManifestState& manifest,
+                                  Options& given) {
   absl::StatusOr<SavedOptions> saved =
-      ReadSavedOptions(*options_.file_system, directory_);
+      ReadSavedOptions(*options_.file_system, directory_, manifest);
   unread_ = saved.status();
-  if (saved.ok()) saved_ = *std::move(saved);
+  if (saved.ok()) {
+    saved_ = *std::move(saved);
+  } else {
+    saved_.Adopt(manifest);
+  }
   if (!options_.use_saved_options) {
     // After an I/O error the file may still be intact, so it must not be
     // replaced.
@@ -107,7 +112,7 @@ absl::Status SettingsAtOpen::CheckKeepsExpiry(const Options& given,
       FamilyOptionsOf(options_, name).expire_after != absl::ZeroDuration()) {
     return absl::OkStatus();
   }
-  if (has_expiring_values && !unread_.ok()) {
+  if (has_expiring_values && !unread_.ok() && !saved_.Has(name)) {
     // The corrupt file may have had an expire_after for this family.
     LISSOM_ASSIGN_OR_RETURN(
         const bool is_foreign,
@@ -124,20 +129,28 @@ absl::Status SettingsAtOpen::CheckKeepsExpiry(const Options& given,
       "expire_after"));
 }
 
-absl::Status SettingsAtOpen::SaveIfResultsChange() const {
-  if (!checks_ || !saved_.HasOtherResults(options_)) return absl::OkStatus();
-  FileSystem& files = *options_.file_system;
-  // A crash may have left it. If it cannot be removed, the next step fails.
-  files.RemoveFile(OptionsTempFileName(directory_), {}).IgnoreError();
-  LISSOM_RETURN_IF_ERROR(WriteSavedText(files, directory_, options_.ToText()));
-  return files.SyncDirectory(directory_);
+void SettingsAtOpen::Record(ManifestState& manifest) const {
+  std::vector<VersionEdit::Family>& families = manifest.families;
+  if (families.empty() || families.front().id != 0) {
+    families.emplace(families.begin());
+  }
+  for (VersionEdit::Family& family : families) {
+    const ColumnFamilyOptions& its = FamilyOptionsOf(options_, family.name);
+    family.settings = SettingsForManifest(family.id, its, options_);
+    // From now on flushes and compactions may write operands of the present
+    // operator, so its name replaces that of one that it is compatible with.
+    if (!family.merge_operator.empty()) {
+      family.merge_operator = its.merge_operator->Name();
+    }
+  }
 }
 
 void SettingsAtOpen::LogChanges(const RecoveredState& state) const {
   Logger& log = *options_.info_log;
   if (!unread_.ok()) {
-    log.Log(LogLevel::kWarning, absl::StrCat("all saved options are dropped: ",
-                                             PlainText(unread_)));
+    log.Log(LogLevel::kWarning,
+            absl::StrCat("the options in the file are dropped: ",
+                         PlainText(unread_)));
   }
   for (const auto& [id, source] : state.sources) {
     const std::string name = FamilyNameOf(*source);

@@ -24,18 +24,18 @@ class SettingsAtOpen {
   SettingsAtOpen(Options& options, const std::string& directory, bool checks)
       : options_(options), directory_(directory), checks_(checks) {}
 
-  // Reads OPTIONS of an existing database. With use_saved_options it applies
-  // the settings, also to `given`, the options as the program has passed them.
-  absl::Status Read(Options& given);
+  // Reads the settings of an existing database. With use_saved_options it
+  // applies them, also to `given`, the options as the program has passed them.
+  absl::Status Read(const ManifestState& manifest, Options& given);
   // Adds a family of the manifest to the options unless the program has listed
   // it, checks its comparator and its merge operator, and returns its order.
   absl::StatusOr<KeyOrder> AddFamily(const Options& given,
                                      const VersionEdit::Family& family);
   // Rejects options that do not fit the data, or that forget a saved setting.
   absl::Status Check(const Options& given, const RecoveredState& state) const;
-  // Makes the options durable if they give other results than the saved ones.
-  // Otherwise a later open could bring back an expiry that this one has ended.
-  absl::Status SaveIfResultsChange() const;
+  // Puts the settings of this open into the state that its new manifest starts
+  // from, together with the present names of the merge operators.
+  void Record(ManifestState& manifest) const;
   void LogChanges(const RecoveredState& state) const;
 
  private:
@@ -48,7 +48,7 @@ class SettingsAtOpen {
   const std::string& directory_;
   const bool checks_;
   SavedOptions saved_;
-  absl::Status unread_;  // Why saved_ is empty.
+  absl::Status unread_;  // Why saved_ lacks the settings in OPTIONS.
 };
 
 // The new manifest starts from `manifest`, so this can lower its time.

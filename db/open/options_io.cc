@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "db/filename.h"
 #include "db/open/paths.h"
 #include "db/options/saved_text.h"
-#include "db/version/manifest.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/hash.h"
@@ -42,17 +42,24 @@ absl::Status DamagedOptionsError(
       {.kind = ErrorKind::kCorruption, .file = path});
 }
 
-// The checksum lines of all releases end like this.
-std::string ChecksumEnd(std::string_view text) {
-  return absl::StrCat(
-      "it. Checksum: ", absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
+std::string ChecksumLine(std::string_view text) {
+  return absl::StrCat("# The XXH3-64 of the options. Checksum: ",
+                      absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
 }
 
-// Either half of an old line is enough, so that corruption does not turn it
-// into a comment.
+// Releases 0.4.0 to 0.7.0 began the line with other words.
+bool IsChecksumOf(std::string_view line, std::string_view text) {
+  return absl::StrReplaceAll(ToAbsl(line),
+                             {{"But use_saved_options does apply it",
+                               "The XXH3-64 of the options"}}) ==
+         ChecksumLine(text);
+}
+
+// Either half is enough, so that corruption does not make it a comment.
 bool IsChecksumLine(std::string_view line) {
-  return line.starts_with("# But use_saved_options") ||
-         line.find("it. Checksum: ") != line.npos;
+  return line.starts_with("# The XXH3-64") ||
+         line.starts_with("# But use_saved_options") ||
+         line.find(". Checksum: ") != line.npos;
 }
 
 // Returns a line without its comment, its end, and the blanks around it.
@@ -79,7 +86,7 @@ std::optional<std::string> SavedTextIn(std::string_view body,
                                        std::string_view last_line) {
   std::string_view below_first = body;
   if (const std::string_view first = TakeLine(below_first);
-      first.ends_with(ChecksumEnd(below_first))) {
+      IsChecksumOf(first, below_first)) {
     return std::string(below_first);
   }
   std::string text;
@@ -93,7 +100,7 @@ std::optional<std::string> SavedTextIn(std::string_view body,
   const bool is_whole =
       checksum_line.empty()
           ? text.find("min_blob_size ") != text.npos
-          : checksum_line.ends_with(ChecksumEnd(text + std::string(last_line)));
+          : IsChecksumOf(checksum_line, text + std::string(last_line));
   if (!is_whole) return std::nullopt;
   return text;
 }
@@ -116,30 +123,6 @@ std::optional<std::string> WholeTextIn(std::string_view body) {
   return text;
 }
 
-absl::Status AppendDurably(WritableFile& file, std::string_view bytes) {
-  LISSOM_RETURN_IF_ERROR(file.Append({&bytes, 1}, {}));
-  return file.Sync({});
-}
-
-absl::StatusOr<std::unique_ptr<WritableFile>> ReplaceOptionsFile(
-    FileSystem& files, const std::string& directory, std::string_view text,
-    bool stays_open) {
-  const std::string temp = OptionsTempFileName(directory);
-  auto result = Guarded([&]() -> absl::StatusOr<std::unique_ptr<WritableFile>> {
-    const std::string bytes = OptionsFileBytes(text);
-    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
-                            files.Create(temp, {}));
-    LISSOM_RETURN_IF_ERROR(AppendDurably(*file, bytes));
-    if (!stays_open) LISSOM_RETURN_IF_ERROR(file->Close());
-    LISSOM_RETURN_IF_ERROR(
-        files.RenameFile(temp, OptionsFileName(directory), {}));
-    return file;
-  });
-  // If this fails, too, the next attempt or the next Open removes the file.
-  if (!result.ok()) files.RemoveFile(temp, {}).IgnoreError();
-  return result;
-}
-
 // Empty: there is no file.
 absl::StatusOr<std::string> ReadOptionsFile(FileSystem& files,
                                             const std::string& directory) {
@@ -156,74 +139,92 @@ absl::StatusOr<std::string> ReadOptionsFile(FileSystem& files,
   return bytes;
 }
 
-// An addition is durable before its family is created. So the manifest tells
-// damage from one that was never synced.
-bool LacksFamily(FileSystem& files, const std::string& directory,
-                 std::string_view text) {
-  const absl::StatusOr<SavedOptions> saved = SavedOptions::Parse(text);
-  if (!saved.ok()) return true;
-  const absl::StatusOr<ManifestState> manifest = ReadManifest(files, directory);
-  // One with a single edit may be of a repair that has revived a dropped
-  // family.
-  if (!manifest.ok() || manifest->manifest_edits == 1) return false;
-  return std::ranges::any_of(manifest->families, [&](const auto& family) {
-    return family.id != 0 && !saved->Has(family.name);
-  });
-}
-
-}  // namespace
-
-std::string OptionsFileBytes(std::string_view text) {
-  return absl::StrCat(ToAbsl(kOptionsHeading), "# Do not edit ",
-                      ChecksumEnd(text), ToAbsl(text));
-}
-
-absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
-                            std::string_view text) {
-  return ReplaceOptionsFile(files, directory, text, /*stays_open=*/false)
-      .status();
-}
-
-absl::StatusOr<std::unique_ptr<WritableFile>> BeginSavedText(
-    FileSystem& files, const std::string& directory, std::string_view text) {
-  return ReplaceOptionsFile(files, directory,
-                            std::string(text).append(kAdditionsLine),
-                            /*stays_open=*/true);
-}
-
-absl::Status AddSavedSection(WritableFile& file, std::string_view section) {
-  return AppendDurably(file,
-                       std::string(section) + "\n" + EndOfAddition(section));
-}
-
-absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
-                                          const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const std::string all,
-                          ReadOptionsFile(files, directory));
-  if (all.empty()) return std::string();
-  const std::string_view bytes = all;
+// Returns the text in `bytes`, which come from ReadOptionsFile.
+absl::StatusOr<std::string> TextOfOptionsFile(std::string_view bytes,
+                                              const std::string& directory) {
+  if (bytes.empty()) return std::string();
   const bool is_old = bytes.starts_with(kOldOptionsHeading);
   const std::string_view heading =
       is_old ? kOldOptionsHeading : kOptionsHeading;
   if (!bytes.starts_with(heading)) return DamagedOptionsError(directory);
   std::optional<std::string> text = WholeTextIn(bytes.substr(heading.size()));
   if (!text.has_value()) return DamagedOptionsError(directory);
-  if (is_old) text = FromOldText(*text);
-  if (bytes.find(kAdditionsLine) == bytes.npos) return *std::move(text);
-  // A writer may have added the family meanwhile.
-  if (LacksFamily(files, directory, *text) &&
-      ReadOptionsFile(files, directory).value_or(all) == all)
+  return is_old ? FromOldText(*text) : *std::move(text);
+}
+
+// An addition was durable before its family was created. So the manifest tells
+// a corrupt one from one that was never synced. A manifest with a single edit
+// may be of a repair that has revived a dropped family.
+bool LacksAddition(const SavedOptions& saved, const ManifestState& manifest) {
+  return manifest.manifest_edits > 1 &&
+         std::ranges::any_of(manifest.families, [&](const auto& family) {
+           return family.id != 0 && !saved.Has(family.name);
+         });
+}
+
+bool HasAllSettings(const ManifestState& manifest) {
+  return !manifest.families.empty() && manifest.families.front().id == 0 &&
+         std::ranges::all_of(manifest.families, [](const auto& family) {
+           return family.settings.has_value();
+         });
+}
+
+}  // namespace
+
+std::string OptionsFileBytes(std::string_view text) {
+  return absl::StrCat(ToAbsl(kOptionsHeading), ChecksumLine(text),
+                      ToAbsl(text));
+}
+
+absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
+                            std::string_view text) {
+  const std::string temp = OptionsTempFileName(directory);
+  absl::Status status = Guarded([&]() -> absl::Status {
+    const std::string all = OptionsFileBytes(text);
+    const std::string_view bytes = all;
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
+                            files.Create(temp, {}));
+    LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
+    LISSOM_RETURN_IF_ERROR(file->Sync({}));
+    LISSOM_RETURN_IF_ERROR(file->Close());
+    return files.RenameFile(temp, OptionsFileName(directory), {});
+  });
+  // If this fails, too, the next attempt or the next Open removes the file.
+  if (!status.ok()) files.RemoveFile(temp, {}).IgnoreError();
+  return status;
+}
+
+absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
+                                          const std::string& directory) {
+  LISSOM_ASSIGN_OR_RETURN(const std::string bytes,
+                          ReadOptionsFile(files, directory));
+  return TextOfOptionsFile(bytes, directory);
+}
+
+absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
+                                              const std::string& directory,
+                                              const ManifestState& manifest) {
+  std::string bytes;
+  if (!HasAllSettings(manifest)) {
+    LISSOM_ASSIGN_OR_RETURN(bytes, ReadOptionsFile(files, directory));
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::string text,
+                          TextOfOptionsFile(bytes, directory));
+  absl::StatusOr<SavedOptions> saved = SavedOptions::Parse(text);
+  if (!saved.ok() || (bytes.find(kAdditionsLine) != bytes.npos &&
+                      LacksAddition(*saved, manifest))) {
     return DamagedOptionsError(directory);
-  return *std::move(text);
+  }
+  saved->Adopt(manifest);
+  return saved;
 }
 
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory) {
-  LISSOM_ASSIGN_OR_RETURN(const std::string text,
-                          ReadSavedText(files, directory));
-  absl::StatusOr<SavedOptions> saved = SavedOptions::Parse(text);
-  if (!saved.ok()) return DamagedOptionsError(directory);
-  return saved;
+  absl::StatusOr<ManifestState> manifest = ReadManifest(files, directory);
+  if (absl::IsDataLoss(manifest.status())) manifest = ManifestState();
+  LISSOM_RETURN_IF_ERROR(manifest.status());
+  return ReadSavedOptions(files, directory, *manifest);
 }
 
 absl::StatusOr<Options> WithSavedOptions(Options options,

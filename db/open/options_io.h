@@ -1,24 +1,26 @@
-// Reads and writes the file OPTIONS:
+// Reads the saved settings of a database, and reads and writes the file
+// OPTIONS. That file is a copy of the options, for people and for a repair
+// without the manifest. Releases up to 0.7.0 kept the settings only there.
 //
-//   kOptionsHeading
-//   a comment with the XXH3-64 of the text; version 0.3 did not write it
+//   the heading (db/options/saved_text.h)
+//   a comment with the XXH3-64 of the text; release 0.3.0 did not write it
 //   the text, from Options::ToText
 //
-// While many column families are created, the text ends with a comment that
-// announces *additions*. Each is the section of a family, and then a comment
-// with its checksum.
+// In a file of those releases, the text may end with a comment that announces
+// *additions*. Each is the section of a column family, and then a comment with
+// its checksum.
 //
 // A user may add comments and empty lines below the heading.
 #ifndef LISSOM_DB_OPEN_OPTIONS_IO_H_
 #define LISSOM_DB_OPEN_OPTIONS_IO_H_
 
-#include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/options/saved_options.h"
+#include "db/version/manifest.h"
 #include "lissom/file_system.h"
 #include "lissom/options.h"
 
@@ -30,21 +32,23 @@ std::string OptionsFileBytes(std::string_view text);
 absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
                             std::string_view text);
 
-// The same, but returns the open file, for AddSavedSection.
-absl::StatusOr<std::unique_ptr<WritableFile>> BeginSavedText(
-    FileSystem& files, const std::string& directory, std::string_view text);
-// Makes an addition durable. After an error no other one may follow.
-absl::Status AddSavedSection(WritableFile& file, std::string_view section);
-
 // Returns the text, which is empty if there is no file. kDataLoss: the file is
-// damaged, or is not lissom's.
+// corrupt, or is not lissom's.
 absl::StatusOr<std::string> ReadSavedText(FileSystem& files,
                                           const std::string& directory);
+
+// Returns the settings in the manifest. Only if it lacks those of a column
+// family, this reads the file too, and can fail like ReadSavedText.
+absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
+                                              const std::string& directory,
+                                              const ManifestState& manifest);
+// Reads the manifest first. If that is missing or corrupt, only the file
+// counts.
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory);
 
 // Returns `options`, with SavedOptions::ApplyTo if they have use_saved_options.
-// For callers that do not replace the file, and so need no lock.
+// For callers that do not change the settings, and so need no lock.
 absl::StatusOr<Options> WithSavedOptions(Options options,
                                          const std::string& directory);
 

@@ -162,11 +162,15 @@ absl::Status CheckMergeOperator(const VersionEdit::Family& family,
               : absl::StrCat("with ", ToAbsl(merge_operator->Name()))));
 }
 
-absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps) {
+absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps,
+                                       std::optional<ManifestState> read) {
   FileSystem& file_system = *deps.source->file_system;
   const std::string& directory = deps.source->directory;
   RecoveredState state;
-  LISSOM_ASSIGN_OR_RETURN(state.manifest, ReadManifest(file_system, directory));
+  if (!read.has_value()) {
+    LISSOM_ASSIGN_OR_RETURN(read, ReadManifest(file_system, directory));
+  }
+  state.manifest = *std::move(read);
   LISSOM_RETURN_IF_ERROR(
       CheckComparator(state.manifest, deps.source->order, directory));
   for (const VersionEdit::Family& family : state.manifest.families) {

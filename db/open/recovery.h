@@ -71,8 +71,10 @@ struct RecoveredState {
 
 // Recovers the database in the directory. If that fails, it leaves only files
 // that the next open removes. kInvalidArgument: the database has another
-// comparator or merge operator.
-absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps);
+// comparator or merge operator. `read` is the manifest, if the caller has read
+// it already.
+absl::StatusOr<RecoveredState> Recover(
+    const RecoveryDeps& deps, std::optional<ManifestState> read = std::nullopt);
 
 }  // namespace lissom
 

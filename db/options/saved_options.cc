@@ -1,6 +1,5 @@
 #include "db/options/saved_options.h"
 
-#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -19,6 +18,11 @@ namespace {
 
 constexpr char kTopFamily[] = "default";
 constexpr std::string_view kFilterOption = "compaction_filter_factory";
+// Filters have no names. A family with this line had the same one as the
+// default family.
+constexpr char kSharesFilter[] = "shares_filter";
+
+using SettingLines = std::map<std::string, std::string, std::less<>>;
 
 // With those of `database`, unless that is null.
 std::vector<OptionField> SettingsOf(ColumnFamilyOptions& family,
@@ -35,6 +39,38 @@ std::vector<OptionField> SettingsOf(ColumnFamilyOptions& family,
   fields.push_back({"max_space_bytes", &database->max_space_bytes});
   fields.push_back({"max_total_wal_size", &database->max_total_wal_size});
   return fields;
+}
+
+// The default value of each setting.
+const SettingLines& DefaultSettings() {
+  static const auto* const defaults = [] {
+    Options unset;
+    SettingLines lines;
+    for (const OptionField& field : SettingsOf(unset, &unset)) {
+      lines.emplace(field.name, field.Text());
+    }
+    return new SettingLines(std::move(lines));
+  }();
+  return *defaults;
+}
+
+const std::string& SettingIn(const SettingLines& lines, std::string_view name) {
+  const auto line = lines.find(name);
+  return (line != lines.end() ? line : DefaultSettings().find(name))->second;
+}
+
+bool IsDefaultSetting(std::string_view name, std::string_view value) {
+  const auto line = DefaultSettings().find(name);
+  return line != DefaultSettings().end() && line->second == value;
+}
+
+// False: the line is not NAME = VALUE.
+bool AddSettingLine(std::string_view line, SettingLines& lines) {
+  const size_t equals = line.find('=');
+  if (equals == line.npos) return false;
+  lines[std::string(WithoutBlanks(line.substr(0, equals)))] =
+      WithoutBlanks(line.substr(equals + 1));
+  return true;
 }
 
 bool NamesObject(std::string_view name) {
@@ -69,29 +105,39 @@ absl::StatusOr<SavedOptions> SavedOptions::Parse(std::string_view text) {
   while (!text.empty()) {
     const std::string_view line = WithoutBlanks(TakeLine(text));
     if (line.empty() || line.starts_with('#')) continue;
-    const size_t equals = line.find('=');
     if (const std::optional<std::string> family = FamilyOfSection(line)) {
       section = &saved.lines_[*family];
       // An earlier section is of an earlier family with this name.
       if (*family != kTopFamily) section->clear();
-    } else if (equals != line.npos) {
-      (*section)[std::string(WithoutBlanks(line.substr(0, equals)))] =
-          WithoutBlanks(line.substr(equals + 1));
-    } else {
+    } else if (!AddSettingLine(line, *section)) {
       return absl::InvalidArgumentError(
           absl::StrCat("'", Escape(line), "' is not NAME = VALUE"));
     }
   }
+  // A section has only what differs from the lines before all sections.
+  SettingLines& top = saved.lines_[kTopFamily];
+  std::erase_if(top, [](const auto& line) {
+    return !DefaultSettings().contains(line.first) ||
+           IsDefaultSetting(line.first, line.second);
+  });
+  for (auto& [family, lines] : saved.lines_) {
+    if (family == kTopFamily) continue;
+    if (!lines.contains(kFilterOption)) lines[kSharesFilter] = "true";
+    lines.insert(top.begin(), top.end());
+  }
   return saved;
 }
 
-const std::string* SavedOptions::Find(const std::string& family,
-                                      std::string_view name) const {
-  for (const auto* section : {&lines_.at(family), &lines_.at(kTopFamily)}) {
-    const auto line = section->find(name);
-    if (line != section->end()) return &line->second;
+void SavedOptions::Adopt(const ManifestState& manifest) {
+  for (const VersionEdit::Family& family : manifest.families) {
+    if (!family.settings.has_value()) continue;
+    lines_.try_emplace(kTopFamily);  // A checkpoint may have left it out.
+    SettingLines& lines = lines_[family.id == 0 ? kTopFamily : family.name];
+    lines.clear();
+    for (std::string_view text = *family.settings; !text.empty();) {
+      AddSettingLine(WithoutBlanks(TakeLine(text)), lines);
+    }
   }
-  return nullptr;
 }
 
 absl::Status SavedOptions::ApplyTo(Options& options,
@@ -146,15 +192,14 @@ absl::Status SavedOptions::ApplyToFamily(const std::string& family,
                                          ColumnFamilyOptions& its,
                                          DBOptions* top,
                                          const StandIns* stand_ins) const {
-  Options unset;
-  const std::vector<OptionField> defaults = SettingsOf(unset, &unset);
-  const std::vector<OptionField> fields = SettingsOf(its, top);
-  for (size_t i = 0; i < fields.size(); ++i) {
-    const OptionField& field = fields[i];
-    const std::string* const value = Find(family, field.name);
-    if (value == nullptr || field.Text() != defaults[i].Text()) continue;
+  const SettingLines& lines = lines_.at(family);
+  for (const OptionField& field : SettingsOf(its, top)) {
+    const auto line = lines.find(field.name);
+    if (line == lines.end() || !IsDefaultSetting(field.name, field.Text()))
+      continue;
+    const std::string& value = line->second;
     absl::Status status =
-        field.Set(*value, {.family = its, .database = options});
+        field.Set(value, {.family = its, .database = options});
     if (status.ok()) continue;
     if (!NamesObject(field.name)) return status;
     if (field.name == kFilterOption) {
@@ -165,7 +210,7 @@ absl::Status SavedOptions::ApplyToFamily(const std::string& family,
       }
     } else if (field.name == "merge_operator") {
       // The operator may have a new name now.
-      std::string name = ParseNameValue(*value).value_or("");
+      std::string name = ParseNameValue(value).value_or("");
       its.merge_operator = FindOperator(options, name);
       if (its.merge_operator == nullptr && stand_ins != nullptr) {
         its.merge_operator = stand_ins->merge_operator(std::move(name));
@@ -183,45 +228,26 @@ std::vector<SavedOptions::Change> SavedOptions::ChangesIn(
   ColumnFamilyOptions its = FamilyOptionsOf(options, family);
   for (const OptionField& field :
        SettingsOf(its, family == kTopFamily ? &database : nullptr)) {
-    const std::string* const saved = Find(family, field.name);
+    const std::string& saved = SettingIn(lines_.at(family), field.name);
     std::string now = field.Text();
-    if (saved == nullptr || *saved == now) continue;
+    if (saved == now) continue;
     changes.push_back(
-        {.name = field.name, .saved = *saved, .now = std::move(now)});
+        {.name = field.name, .saved = saved, .now = std::move(now)});
   }
   return changes;
 }
 
-bool SavedOptions::HasOtherResults(const Options& options) const {
-  return std::ranges::any_of(lines_, [&](const auto& section) {
-    return std::ranges::any_of(ChangesIn(options, section.first),
-                               ChangesResults, &Change::name);
-  });
-}
-
-// Filters have no names. A family without a line of its own had the same object
-// as the default family.
 bool SavedOptions::HasOwnFilter(const std::string& family) const {
-  if (!Has(family)) return false;
-  const auto& section = lines_.at(family);
-  const auto line = section.find(kFilterOption);
-  return line != section.end() && line->second != "none";
+  return Has(family) && !lines_.at(family).contains(kSharesFilter) &&
+         SettingIn(lines_.at(family), kFilterOption) != "none";
 }
 
 std::string SavedOptions::ExpiryOf(const std::string& family) const {
-  const std::string* const value =
-      Has(family) ? Find(family, "expire_after") : nullptr;
-  return value == nullptr ? "0" : *value;
+  return Has(family) ? SettingIn(lines_.at(family), "expire_after") : "0";
 }
 
 bool ChangesResults(std::string_view name) {
   return NamesObject(name) || name == "expire_after";
-}
-
-bool DependsOnSavedSettings(const ColumnFamilyOptions& family) {
-  return family.merge_operator != nullptr ||
-         family.compaction_filter_factory != nullptr ||
-         family.expire_after != absl::ZeroDuration();
 }
 
 ColumnFamilyOptions OnlyTuningOf(ColumnFamilyOptions family) {
@@ -231,17 +257,26 @@ ColumnFamilyOptions OnlyTuningOf(ColumnFamilyOptions family) {
   return family;
 }
 
-std::string SettingsText(ColumnFamilyOptions options) {
-  ColumnFamilyOptions unset;
-  const std::vector<OptionField> defaults = SettingsOf(unset, nullptr);
-  const std::vector<OptionField> fields = SettingsOf(options, nullptr);
+std::string SettingsText(ColumnFamilyOptions options, DBOptions* database) {
   std::string text;
-  for (size_t i = 0; i < fields.size(); ++i) {
-    const std::string value = fields[i].Text();
-    if (value == defaults[i].Text()) continue;
-    absl::StrAppend(&text, ToAbsl(fields[i].name), " = ", value, "\n");
+  for (const OptionField& field : SettingsOf(options, database)) {
+    const std::string value = field.Text();
+    if (IsDefaultSetting(field.name, value)) continue;
+    absl::StrAppend(&text, ToAbsl(field.name), " = ", value, "\n");
   }
   return text;
+}
+
+std::string SettingsForManifest(uint32_t id, const ColumnFamilyOptions& options,
+                                const Options& database) {
+  if (id == 0) {
+    DBOptions limits = static_cast<const DBOptions&>(database);
+    return SettingsText(options, &limits);
+  }
+  const auto& filter = options.compaction_filter_factory;
+  return filter != nullptr && filter == database.compaction_filter_factory
+             ? absl::StrCat(SettingsText(options), kSharesFilter, " = true\n")
+             : SettingsText(options);
 }
 
 }  // namespace lissom

@@ -1,13 +1,19 @@
-// SavedOptions are the settings in a text of Options::ToText. A setting is an
-// option that belongs to the data, and not to the process that opens them: see
-// DBOptions::use_saved_options. Unlike Options::FromText, this class accepts
-// names of objects that only another program has, and options of newer
+// SavedOptions are the settings of all column families of a database. A setting
+// is an option that belongs to the data, and not to the process that opens it:
+// see DBOptions::use_saved_options. Unlike Options::FromText, this class
+// accepts names of objects that only another program has, and options of newer
 // releases.
 //
-// Threads: immutable.
+// The manifest has the settings of each family as lines of `name = value`,
+// without those that are at their default. The edit that creates a family has
+// them too, so no crash separates a family from its settings. The file OPTIONS
+// counts only for families for which the manifest has none.
+//
+// Threads: thread-compatible.
 #ifndef LISSOM_DB_OPTIONS_SAVED_OPTIONS_H_
 #define LISSOM_DB_OPTIONS_SAVED_OPTIONS_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -17,7 +23,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "db/version/version_edit.h"
+#include "db/version/manifest.h"
 #include "lissom/options.h"
 
 namespace lissom {
@@ -37,8 +43,10 @@ class SavedOptions {
   };
 
   SavedOptions() = default;  // Nothing is saved.
-  // kInvalidArgument: a line is malformed.
+  // Reads a text of Options::ToText. kInvalidArgument: a line is malformed.
   static absl::StatusOr<SavedOptions> Parse(std::string_view text);
+  // Takes over the settings of each family for which the manifest has them.
+  void Adopt(const ManifestState& manifest);
 
   // The default family has the name "default" in this class.
   bool Has(const std::string& family) const { return lines_.contains(family); }
@@ -66,8 +74,6 @@ class SavedOptions {
   std::vector<Change> ChangesIn(const Options& options,
                                 const std::string& family) const;
 
-  // Does any saved family give other results with `options` than it did?
-  bool HasOtherResults(const Options& options) const;
   // Did the family have a compaction filter that it did not merely share with
   // the default family?
   bool HasOwnFilter(const std::string& family) const;
@@ -75,28 +81,28 @@ class SavedOptions {
   std::string ExpiryOf(const std::string& family) const;
 
  private:
-  // Null: neither the family nor the default one has a line for the option.
-  const std::string* Find(const std::string& family,
-                          std::string_view name) const;
   // `top` is null except for the default family.
   absl::Status ApplyToFamily(const std::string& family, const Options& options,
                              ColumnFamilyOptions& its, DBOptions* top,
                              const StandIns* stand_ins) const;
 
-  // The values by family and option.
+  // The values by family and option. An option without one is at its default.
   std::map<std::string, std::map<std::string, std::string, std::less<>>> lines_;
 };
 
 // Does the option of this name decide what reads return?
 bool ChangesResults(std::string_view name);
-// Would the family give other results if its saved settings were lost? The
-// manifest has the name of its comparator in any case.
-bool DependsOnSavedSettings(const ColumnFamilyOptions& family);
-// Removes what makes that so.
+// Removes the merge operator, the compaction filter and the expiry.
 ColumnFamilyOptions OnlyTuningOf(ColumnFamilyOptions family);
 
 // The lines for those settings of one family that are not at their default.
-std::string SettingsText(ColumnFamilyOptions options);
+// With a `database`, they include the settings of the whole database.
+std::string SettingsText(ColumnFamilyOptions options,
+                         DBOptions* database = nullptr);
+// Returns VersionEdit::Family::settings for the family with this id and these
+// options, which belongs to a database with the options `database`.
+std::string SettingsForManifest(uint32_t id, const ColumnFamilyOptions& options,
+                                const Options& database);
 
 }  // namespace lissom
 

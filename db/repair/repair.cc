@@ -440,7 +440,7 @@ class Repairer {
   // And an iterator may have kept the tables.
   absl::Status ReportDoubtfulFamilies() {
     const absl::StatusOr<SavedOptions> saved =
-        ReadSavedOptions(job_.files(), job_.directory());
+        ReadSavedOptions(job_.files(), job_.directory(), ManifestState());
     if (!absl::IsDataLoss(saved.status()) &&
         !absl::IsInvalidArgument(saved.status())) {
       LISSOM_RETURN_IF_ERROR(saved.status());
@@ -591,9 +591,11 @@ absl::StatusOr<RepairReport> RepairDb(const Options& given,
   const GuardedDirectory guarded =
       GuardDirectory(options.file_system, std::move(lock));
   options.file_system = guarded.files;
-  // If the saved settings are corrupt too, the repair continues without them.
-  if (const auto saved = ReadSavedOptions(*guarded.files, path); saved.ok()) {
-    saved->AddUnlisted(options).IgnoreError();
+  // A manifest that can be read may still have lost the edits of some families,
+  // so OPTIONS comes second. If both are corrupt, the repair continues.
+  for (const auto& saved : {ReadSavedOptions(*guarded.files, path),
+                            ReadSavedOptions(*guarded.files, path, {})}) {
+    if (saved.ok()) saved->AddUnlisted(options).IgnoreError();
   }
   return Repairer(options, path).Run();
 }

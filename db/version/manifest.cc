@@ -231,7 +231,11 @@ absl::Status ManifestNumbers::ApplyFamily(const VersionEdit::Family& family) {
                                             Escape(family.name),
                                             ", contradicts an earlier one"));
   }
-  families_[family.id] = family;
+  VersionEdit::Family& now = families_[family.id];
+  VersionEdit::Family old = std::exchange(now, family);
+  // A first merge and SetOptions each write only their own part.
+  if (now.merge_operator.empty()) now.merge_operator.swap(old.merge_operator);
+  if (!now.settings.has_value()) now.settings = std::move(old.settings);
   common_.last_family = std::max(common_.last_family, family.id);
   return absl::OkStatus();
 }

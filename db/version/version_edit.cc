@@ -85,6 +85,7 @@ constexpr uint8_t kTableSteps = May(35);
 constexpr uint8_t kFamilyName = Must(1);
 constexpr uint8_t kFamilyComparator = Must(2);
 constexpr uint8_t kFamilyMergeOperator = Must(3);
+constexpr uint8_t kFamilySettings = Must(4);
 
 // A set of tags as bits. All numbers above are below 64.
 constexpr uint64_t Bit(uint8_t tag) { return uint64_t{1} << NumberOf(tag); }
@@ -186,6 +187,9 @@ void AppendFamily(std::string* to, const VersionEdit::Family& family) {
   }
   if (!family.merge_operator.empty()) {
     AppendField(to, kFamilyMergeOperator, family.merge_operator);
+  }
+  if (family.settings.has_value()) {
+    AppendField(to, kFamilySettings, *family.settings);
   }
 }
 
@@ -455,6 +459,8 @@ std::string* FamilyText(uint8_t tag, VersionEdit::Family* family) {
       return &family->comparator;
     case kFamilyMergeOperator:
       return &family->merge_operator;
+    case kFamilySettings:
+      return &family->settings.emplace();
     default:
       return nullptr;
   }
@@ -473,7 +479,8 @@ absl::Status ReadFamily(std::string_view bytes, VersionEdit::Family* to) {
       LISSOM_RETURN_IF_ERROR(SkipUnknown("column family", tag));
       continue;
     }
-    valid = !value.empty() && (seen & Bit(tag)) == 0;
+    valid =
+        (!value.empty() || tag == kFamilySettings) && (seen & Bit(tag)) == 0;
     seen |= Bit(tag);
     *text = value;
   }

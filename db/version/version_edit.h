@@ -55,7 +55,8 @@ struct VersionEdit {
   };
 
   // What the manifest says of a column family. An edit that has the id of an
-  // existing family replaces its description.
+  // existing family replaces its merge operator and its settings, as far as the
+  // edit has them.
   struct Family {
     uint32_t id = 0;
     std::string name = {};        // Empty for the default family, which has
@@ -63,6 +64,9 @@ struct VersionEdit {
     // The name of the operator that its merge operands are for. Empty: it never
     // had any.
     std::string merge_operator = {};
+    // Lines of options (db/options/saved_options.h). Unset: a release up to
+    // 0.7.0 or a repair has described the family, so only OPTIONS has them.
+    std::optional<std::string> settings = {};
     friend bool operator==(const Family&, const Family&) = default;
   };
   // The tables of a family contain all its changes up to this sequence.
@@ -89,7 +93,7 @@ struct VersionEdit {
   std::optional<SequenceNumber> last_sequence;
   std::vector<LogCreated> logs_created;
   std::vector<LogClosed> logs_closed;
-  std::vector<Family> families;  // Each replaces what was said of it before.
+  std::vector<Family> families;
   // These families and their tables are gone. Their ids are never used again.
   std::vector<uint32_t> dropped_families;
   // Families whose tables are ahead of flushed_sequence.

@@ -359,6 +359,9 @@ VersionEdit VersionSet::Rep::WithoutDropped(VersionEdit edit,
   take_out(
       edit.flushed_families, [](const auto& family) { return family.id; },
       left_out->flushed_families);
+  take_out(
+      edit.families, [](const auto& family) { return family.id; },
+      left_out->families);
   return edit;
 }
 

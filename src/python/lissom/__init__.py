@@ -127,7 +127,7 @@ def repair(path: StrOrBytesPath, *,
 
     The database must not be open. The repair deletes nothing: files that it
     cannot use are moved to `lost_directory`. You need to pass options only if
-    the database's OPTIONS file is also corrupt.
+    both the manifest and the OPTIONS file are corrupt.
     """
     repaired, ranges, lost = _core.repair(
         os.fsencode(path), _options.of_database(False, options),

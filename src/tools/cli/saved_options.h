@@ -13,9 +13,9 @@
 
 namespace lissom::tools {
 
-// Returns the settings in the file OPTIONS, or nullopt if there is none. In
-// place of a user's filter or operator they have one that does nothing, so that
-// the file goes on naming it.
+// Returns the saved settings, or nullopt if there are none. In place of a
+// user's filter or operator they have one that does nothing, so that the next
+// open saves its name again.
 absl::StatusOr<std::optional<Options>> SavedSettings(
     FileSystem& files, const std::string& directory);
 

@@ -574,7 +574,8 @@ ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
   const ColumnFamilyOptions* const saved = SettingsOf(name);
   ColumnFamilyOptions options =
       saved == nullptr ? ColumnFamilyOptions() : *saved;
-  // After a crash OPTIONS may lack a family. It is tuned like the default one.
+  // The OPTIONS file of an older release may lack a family. That family is
+  // tuned like the default one.
   if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
     options = OnlyTuningOf(static_cast<const ColumnFamilyOptions&>(*saved_));
   }

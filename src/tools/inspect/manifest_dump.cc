@@ -174,6 +174,10 @@ class ManifestDump {
         field("merge operator", absl::StrCat(Shown(family.merge_operator, {}),
                                              OfFamily(family.id)));
       }
+      if (!family.settings.value_or("").empty()) {
+        field("settings",
+              absl::StrCat(Shown(*family.settings, {}), OfFamily(family.id)));
+      }
     }
     for (const uint32_t family : edit.dropped_families) {
       field("dropped family", family);
@@ -282,6 +286,9 @@ class ManifestDump {
       }
       if (!family.merge_operator.empty()) {
         AddBytes(line, "merge_operator", family.merge_operator, {});
+      }
+      if (family.settings.has_value()) {
+        AddBytes(line, "settings", *family.settings, {});
       }
       sink_(std::move(line).Finish());
     }

@@ -7,10 +7,12 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "db/options/saved_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/control/tuned_db.h"
 #include "tests/support/expect_ok.h"
+#include "util/hash.h"
 
 namespace lissom::options_file_test {
 namespace {
@@ -183,9 +185,9 @@ TEST_F(OptionsFileTest, ChangingManyFamiliesWritesLittleForEach) {
 }
 
 // Family n is called n, and its values expire after n hours.
-class AddedFamiliesTest : public OptionsFileTest {
+class ManyFamiliesTest : public OptionsFileTest {
  protected:
-  AddedFamiliesTest() {
+  ManyFamiliesTest() {
     options_.use_saved_options = true;
     Open();
   }
@@ -194,8 +196,6 @@ class AddedFamiliesTest : public OptionsFileTest {
       ColumnFamilyOptions its;
       its.expire_after = absl::Hours(++created_);
       ASSERT_OK(db_->CreateColumnFamily(its, std::to_string(created_)));
-      clock_->Advance(absl::Milliseconds(100));
-      RunTasks();
     }
   }
   // Returns the result of opening it, and checks the families that it has.
@@ -210,39 +210,58 @@ class AddedFamiliesTest : public OptionsFileTest {
     }
     return absl::OkStatus();
   }
-  bool HasAdditions() const {
-    return memory_->GetBytes(kFile)->find("of this family") !=
-           std::string::npos;
+  absl::Status CheckNow() const {
+    return Check(memory_->CrashImageNow(CrashPolicy::Everything()));
+  }
+  // Leaves the database as a crash of release 0.7.0 would, with an addition for
+  // each family.
+  void UseAdditions() {
+    RemoveSettingsFromManifest();
+    const auto sum = [](const std::string& text) {
+      return absl::StrCat(absl::Hex(Hash64(text), absl::kZeroPad16), "\n");
+    };
+    const std::string top =
+        "min_blob_size = 0\n# New column families may follow.\n";
+    std::string file = absl::StrCat(
+        std::string(kOldOptionsHeading),
+        "# But use_saved_options does apply it. Checksum: ", sum(top), top);
+    for (int n = 1; n <= created_; ++n) {
+      const std::string section =
+          absl::StrCat("\n[family \"", n, "\"]\nexpire_after = ", n, "h\n");
+      absl::StrAppend(&file, section,
+                      "\n# Checksum of this family: ", sum(section));
+    }
+    ASSERT_OK(memory_->SetBytes(kFile, file));
   }
 
   int created_ = 0;
 };
 
-TEST_F(AddedFamiliesTest, EachCostsItsOwnBytesUntilAPauseOrTheClose) {
+TEST_F(ManyFamiliesTest, EachCostsItsOwnBytesAndTheCopyFollowsLater) {
   Create(20);
   const size_t before = memory_->operation_count();
   Create(200);
-  EXPECT_LT(BytesSince(before), 200u * 300);
-  EXPECT_TRUE(HasAdditions());
-  for (int seconds = 0; seconds < 2; ++seconds) {
-    clock_->Advance(absl::Seconds(1));
-    RunTasks();
+  uint64_t bytes = 0;
+  for (size_t i = before; i < memory_->operation_count(); ++i) {
+    bytes += memory_->operation(i).bytes.size();
   }
-  EXPECT_FALSE(HasAdditions());
+  EXPECT_LT(bytes, 200u * 300);
+  EXPECT_OK(CheckNow());
+  clock_->Advance(absl::Seconds(1));
+  RunTasks();
+  EXPECT_EQ(Saved().column_families.size(), 220u);
   Create(3);
-  EXPECT_TRUE(HasAdditions());
   db_.reset();
-  EXPECT_FALSE(HasAdditions());
   EXPECT_EQ(Saved().column_families.size(), 223u);
 }
 
-TEST_F(AddedFamiliesTest, NoPowerCutOrFailureLeavesAFamilyWithoutItsOptions) {
-  Create(17);
+TEST_F(ManyFamiliesTest, NoPowerCutOrFailureLeavesAFamilyWithoutItsOptions) {
+  Create(14);
   const size_t first = memory_->operation_count();
-  Create(3);
+  Create(1);
   const uint64_t fault = files_->Arm(
       {.op = FileOp::kSync, .path_contains = "OPTIONS", .error_number = EIO});
-  Create(3);
+  Create(5);
   EXPECT_EQ(files_->hits(fault), 1u);
   for (size_t i = first; i <= memory_->operation_count(); ++i) {
     for (const CrashPolicy& cut :
@@ -252,8 +271,24 @@ TEST_F(AddedFamiliesTest, NoPowerCutOrFailureLeavesAFamilyWithoutItsOptions) {
   }
 }
 
-TEST_F(AddedFamiliesTest, DamageIsNotTakenForATornEnd) {
+TEST_F(ManyFamiliesTest, ASettingIsDurableWhenSetOptionsReturns) {
   Create(20);
+  ASSERT_OK(db_->SetOptions(*db_->GetColumnFamily("7"), {{"ttl", "1h"}}));
+  Set({{"max_space_bytes", "1G"}});
+  const size_t before = memory_->operation_count();
+  Set({{"max_space_bytes", "1G"}, {"disable_auto_compactions", "true"}});
+  EXPECT_EQ(memory_->operation_count(), before) << "no setting has changed";
+  options_.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
+  Open();
+  const Options now = db_->GetOptions().value();
+  EXPECT_EQ(now.column_families.at("7").ttl, absl::Hours(1));
+  EXPECT_EQ(now.max_space_bytes, uint64_t{1} << 30);
+}
+
+TEST_F(ManyFamiliesTest, CorruptionInOldAdditionsIsNotTakenForATornEnd) {
+  Create(20);
+  UseAdditions();
+  ASSERT_OK(CheckNow());
   const size_t size = memory_->GetBytes(kFile)->size();
   for (size_t at = size - 700; at < size; at += 7) {
     const auto image = memory_->CrashImageNow(CrashPolicy::Everything());
@@ -263,24 +298,14 @@ TEST_F(AddedFamiliesTest, DamageIsNotTakenForATornEnd) {
   }
 }
 
-TEST_F(AddedFamiliesTest, AUserMayAddCommentsAtAnyTime) {
-  const auto after_crash = [this] {
-    return Check(memory_->CrashImageNow(CrashPolicy::Everything()));
-  };
-  Create(17);
-  // The last edit only saves the file again.
+TEST_F(ManyFamiliesTest, OldAdditionsMayHaveCommentsAndATornEnd) {
+  Create(3);
+  UseAdditions();
+  const std::string file = *memory_->GetBytes(kFile);
   for (const char* edit : {"]\n\n# mine\n", "] # mine\n", "]\n"}) {
-    SCOPED_TRACE(edit);
-    Create(3);
-    ASSERT_TRUE(HasAdditions());
-    const std::string edited =
-        absl::StrReplaceAll(*memory_->GetBytes(kFile), {{"]\n", edit}});
-    ASSERT_OK(memory_->Create("/db/edited", {}));
-    ASSERT_OK(memory_->SetBytes("/db/edited", edited));
-    ASSERT_OK(memory_->RenameFile("/db/edited", kFile, {}));
-    EXPECT_OK(after_crash());
-    Create(1);
-    EXPECT_OK(after_crash());
+    ASSERT_OK(memory_->SetBytes(
+        kFile, absl::StrReplaceAll(file, {{"]\n", edit}}) + "\n[family \"4"));
+    EXPECT_OK(CheckNow()) << edit;
   }
 }
 

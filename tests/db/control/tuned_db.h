@@ -2,10 +2,12 @@
 #ifndef LISSOM_TESTS_DB_CONTROL_TUNED_DB_H_
 #define LISSOM_TESTS_DB_CONTROL_TUNED_DB_H_
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 
+#include "db/version/manifest.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "lissom/testing/fault_injection_file_system.h"
@@ -39,6 +41,18 @@ class TunedDb : public ::testing::Test {
   void Set(const std::map<std::string, std::string>& changes) {
     const absl::Status status = db_->SetOptions(changes);
     EXPECT_OK(status);
+  }
+  // Leaves the closed database as a release up to 0.7.0 would: only the file
+  // OPTIONS has the settings.
+  void RemoveSettingsFromManifest() {
+    db_.reset();
+    ManifestState state = ReadManifest(*memory_, "/db").value();
+    for (VersionEdit::Family& family : state.families) family.settings.reset();
+    const uint64_t number = state.NewFileNumber();
+    const auto manifest = ManifestWriter::Install(
+        *memory_, "/db", number, state.manifest_id, SnapshotOf(state).Encode());
+    ASSERT_OK(manifest);
+    ASSERT_OK((*manifest)->Append(VersionEdit().Encode()));
   }
   void RunTasks() {
     while (executor_->RunOne()) {

@@ -119,9 +119,10 @@ TEST_F(UseSavedOptions, AFilterMustBeGivenAgainAndReachesNoOtherFamily) {
   EXPECT_THAT(TryOpen().ToString(), HasSubstr("default was last used with"));
 }
 
-TEST_F(UseSavedOptions, DamageIsAnErrorAndAMissingFileIsLogged) {
+TEST_F(UseSavedOptions,
+       InAnOldDatabaseCorruptionIsAnErrorAndAMissingFileIsLogged) {
   OpenWithCarts();
-  db_.reset();
+  RemoveSettingsFromManifest();
   const std::string good = Must(memory_->GetBytes("/db/OPTIONS"));
   for (size_t at = 0; at < good.size(); ++at) {
     std::string flipped = good;
@@ -140,7 +141,7 @@ TEST_F(UseSavedOptions, CommentsDoNoHarm) {
   OpenWithCarts();
   db_.reset();
   const std::string now = Must(memory_->GetBytes("/db/OPTIONS"));
-  const size_t checksum = now.find("# Do not edit");
+  const size_t checksum = now.find("# The XXH3");
   std::string old = now;  // As release 0.3.0 wrote it.
   old.erase(checksum, now.find('\n', checksum) + 1 - checksum);
   for (const std::string& good : {old, now}) {
@@ -151,7 +152,7 @@ TEST_F(UseSavedOptions, CommentsDoNoHarm) {
           std::pair(good.size(), "# The end")}) {
       SCOPED_TRACE(comment);
       const std::string edited = std::string(good).insert(at, comment);
-      db_.reset();
+      RemoveSettingsFromManifest();
       Must(memory_->SetBytes("/db/OPTIONS", edited));
       ASSERT_OK(TryOpen());
       Open();
@@ -159,7 +160,7 @@ TEST_F(UseSavedOptions, CommentsDoNoHarm) {
     }
   }
   // A comment does not switch the checksum off, and hides no option.
-  db_.reset();
+  RemoveSettingsFromManifest();
   for (const std::string& bad :
        {std::string(now).replace(now.find("= 1h"), 4, "= 2h"),
         std::string(now).insert(now.rfind("expire_after"), "# ")}) {
@@ -207,14 +208,74 @@ TEST_P(EitherWay, NoPowerCutLeavesAFamilyWithoutItsOwnSettings) {
 
 TEST_P(EitherWay, AFamilyIsNotCreatedIfItsSettingsCannotBeSaved) {
   Open();
-  files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
+  files_->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
   EXPECT_EQ(db_->CreateColumnFamily(Living(1), "carts").status().code(),
             absl::StatusCode::kInternal);
+  Must(db_->Resume());
   Must(db_->CreateColumnFamily(Living(2), "carts"));
   EXPECT_TRUE(absl::IsAlreadyExists(
       db_->CreateColumnFamily(Living(3), "carts").status()));
   Open();
   EXPECT_EQ(HoursOfCarts(*db_), 2);
+}
+
+TEST_P(EitherWay, TheManifestHasThemWhateverHappensToTheFile) {
+  OpenWithCarts();
+  const std::string stale = Must(memory_->GetBytes("/db/OPTIONS"));
+  Must(db_->DropColumnFamily(Must(db_->GetColumnFamily("carts"))));
+  Must(db_->CreateColumnFamily(Living(2), "carts"));
+  for (const std::string& bytes :
+       {stale, stale.substr(0, 300), std::string(), std::string("mine")}) {
+    db_.reset();
+    Must(memory_->SetBytes("/db/OPTIONS", bytes));
+    EXPECT_EQ(HoursOfCarts(*Must(DB::OpenReadOnly(options_, "/db"))), 2);
+    Open();
+    EXPECT_EQ(HoursOfCarts(*db_), 2);
+  }
+}
+
+TEST_P(EitherWay, AChangeThatTheManifestRejectsIsSavedAfterResume) {
+  const ColumnFamily carts = OpenWithCarts();
+  files_->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
+  Must(db_->SetOptions(carts, {{"ttl", "1h"}}));
+  EXPECT_THAT(log_->text, HasSubstr("could not save the options"));
+  EXPECT_FALSE(db_->Put({}, "ada", "").ok());
+  Must(db_->SetOptions(carts, {{"block_size", "512"}}));
+  Must(db_->Resume());
+  Open();
+  const auto now = Must(db_->GetOptions()).column_families.at("carts");
+  EXPECT_EQ(now.ttl, absl::Hours(1));
+  EXPECT_EQ(now.block_size, 512u);
+}
+
+TEST_P(EitherWay, AFamilyMayBeDroppedBeforeItsChangeIsSaved) {
+  const ColumnFamily carts = OpenWithCarts();
+  files_->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
+  Must(db_->SetOptions(carts, {{"ttl", "1h"}}));
+  Must(db_->Resume());
+  Must(db_->DropColumnFamily(carts));
+  EXPECT_OK(db_->Close());
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), -1);
+}
+
+TEST_P(EitherWay, ARepairTakesThemFromTheFileIfTheManifestLacksTheFamily) {
+  for (const bool keeps_start : {true, false}) {
+    Open();
+    const std::string manifest =
+        db_on_disk::FilesWith(*memory_, "MANIFEST").at(0);
+    const std::string start = Must(memory_->GetBytes(manifest));
+    Must(db_->Put({}, Must(db_->CreateColumnFamily(Living(1), "carts")), "a",
+                  ""));
+    Must(db_->Flush({}, Must(db_->GetColumnFamily("carts"))));
+    db_.reset();
+    Must(memory_->SetBytes(manifest, keeps_start ? start : ""));
+    Must(DB::Repair(options_, "/db"));
+    Open();
+    EXPECT_EQ(HoursOfCarts(*db_), 1) << keeps_start;
+    db_.reset();
+    Must(DB::Destroy(options_, "/db"));
+  }
 }
 
 TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
@@ -241,7 +302,7 @@ TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
 
 TEST_F(UseSavedOptions, ThoseOfRelease050KeepFramesUntilTheyAreSetAnew) {
   Open();
-  db_.reset();
+  RemoveSettingsFromManifest();
   Must(memory_->SetBytes(
       "/db/OPTIONS",
       std::string(kOldOptionsHeading) +
@@ -294,8 +355,8 @@ TEST_P(EitherWay, AnInfiniteExpiryTurnsTheSavedOneOff) {
 TEST_P(EitherWay, AnExpiryThatWasTurnedOffNeverComesBack) {
   OpenWithCarts();
   options_.column_families["carts"].expire_after = absl::InfiniteDuration();
-  files_->Arm({.op = FileOp::kSync, .path_contains = "OPTIONS"});
-  EXPECT_EQ(TryOpen().code(), absl::StatusCode::kInternal);
+  files_->Arm(
+      {.op = FileOp::kSync, .path_contains = "OPTIONS", .sticky = true});
   Open();
   options_.column_families.clear();
   options_.file_system = memory_->CrashImageNow(CrashPolicy::SyncedOnly());
@@ -399,7 +460,7 @@ TEST_F(PlainOpen, WithoutSavedSettingsAFamilyTakesOnlyWhatTheManifestNames) {
   Must(db_->Merge({}, Must(db_->CreateColumnFamily(counters, "counters")), "a",
                   "1"));
   Must(db_->CreateColumnFamily({}, "accounts"));
-  db_.reset();
+  RemoveSettingsFromManifest();
   Must(memory_->RemoveFile("/db/OPTIONS", {}));
   Open();
   const ColumnFamilyOptions accounts = OptionsOf(*db_, "accounts");
@@ -412,7 +473,7 @@ TEST_F(PlainOpen, WithoutSavedSettingsAFamilyTakesOnlyWhatTheManifestNames) {
 TEST_F(PlainOpen, ACorruptFileDoesNotEndAnExpirySilently) {
   const ColumnFamily carts = OpenWithCarts();
   Must(db_->Put({}, carts, "ada", "plush"));
-  db_.reset();
+  RemoveSettingsFromManifest();
   const std::string good = Must(memory_->GetBytes("/db/OPTIONS"));
   files_->Arm({.op = FileOp::kRead, .path_contains = "OPTIONS"});
   EXPECT_EQ(TryOpen().code(), absl::StatusCode::kInternal);

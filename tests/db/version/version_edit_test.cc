@@ -132,6 +132,7 @@ VersionEdit RandomEdit(Random& random) {
       family.comparator = "c" + RandomBytes(random);
     }
     if (random.OneIn(2)) family.merge_operator = "m" + RandomBytes(random);
+    if (random.OneIn(2)) family.settings = RandomBytes(random);
   }
   while (random.OneIn(3)) {
     edit.dropped_families.push_back(RandomFamily(random) | 1);

@@ -74,11 +74,13 @@ TEST(VersionSet, TheSmallestManifestIsAsTheFormatPageShowsIt) {
       "6c6973736f6d6d660000000038000000"
       "0100000000000000c510c70f6daff2b3"
       "16b85b5801f3832c0000000000000000"
-      "c4f19ad73b011f76e350164e3c000000"
-      "b6dab141823a0181196c6973736f6d2e"
-      "4279746577697365436f6d7061726174"
-      "6f728210887766554433221100ffeedd"
-      "ccbbaa99830100840102850100860100");
+      "c4f19ad73b011f76f6bc2cc859000000"
+      "b6dab1418257018b1b74686520666f72"
+      "6d6174206f662072656c656173652030"
+      "2e382e3081196c6973736f6d2e427974"
+      "6577697365436f6d70617261746f7282"
+      "10887766554433221100ffeeddccbbaa"
+      "99830100840102850100860100");
 }
 
 TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
@@ -188,6 +190,21 @@ TEST(VersionSet, LivesOnFromWhatWasRead) {
   EXPECT_EQ(again->logs, log.logs_created);
   // The old manifest is the caller's to remove.
   EXPECT_OK(file_system->GetBytes("/db/MANIFEST-000001"));
+}
+
+TEST(VersionSet, AnEditOfAFamilyKeepsTheFieldsThatItDoesNotHave) {
+  const auto file_system = NewFileSystem();
+  const auto set = CreateNew(file_system);
+  const auto apply = [&](const VersionEdit::Family& family) {
+    VersionEdit edit;
+    edit.families = {family};
+    EXPECT_OK(set->Apply(edit));
+    return ReadManifest(*file_system, kDirectory).value().families.at(0);
+  };
+  apply({.settings = "ttl = 1h\n"});
+  EXPECT_EQ(apply({.merge_operator = "max"}).settings, "ttl = 1h\n");
+  EXPECT_EQ(apply({.settings = ""}),
+            (VersionEdit::Family{.merge_operator = "max", .settings = ""}));
 }
 
 TEST(VersionSet, TheManifestNamesFeaturesFromTheirEditOn) {

@@ -96,12 +96,14 @@ TEST(Families, KeepTheirSettingsWhileAWrongClockIsCured) {
               ::testing::HasSubstr("filter of the column family same"));
   EXPECT_EQ(shell.Run("lissom get copy b"), "2\n");
 
+  // After this repair, only the file has the settings.
+  shell.Run("lissom compact copy; rm copy/MANIFEST-*; lissom repair copy");
   shell.Run("echo 'block_size = 8192' >> copy/OPTIONS");
   Options plain;
   EXPECT_TRUE(absl::IsDataLoss(DB::Open(plain, directory + "copy").status()));
   plain.expire_after = absl::InfiniteDuration();
   ASSERT_OK(DB::Open(plain, directory + "copy"));
-  EXPECT_EQ(shell.Run("grep -c 'options are dropped' copy/LOG"), "1\n");
+  EXPECT_EQ(shell.Run("grep -c 'in the file are dropped' copy/LOG"), "1\n");
 }
 
 }  // namespace
