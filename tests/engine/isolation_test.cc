@@ -3,8 +3,8 @@
 // For each actor, the test holds each kind of file operation that the actor
 // causes, one at a time. Meanwhile it runs every kind of call: on the same
 // column family, on another one, and on another database of the process.
-// MayWait is the table "What waits for what" of docs/tuning.md. Memory and
-// obsolete files must still be freed, too.
+// MayWait is the table "What waits for what" of docs/internals/testing.md.
+// Memory and obsolete files must still be freed, too.
 #include <array>
 #include <chrono>
 #include <cstddef>
