@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/core/db_metrics.h"
-#include "db/jobs/manifest_wait.h"
 #include "db/jobs/range_compaction.h"
 #include "db/metrics/properties.h"
 #include "db/open/paths.h"
@@ -345,10 +344,11 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
       keyspace.order().CompareUser(*begin, *end) > 0) {
     return absl::InvalidArgumentError("the range ends before it begins");
   }
-  RangeCompaction call(deps_, *family, options, begin, end);
-  LISSOM_RETURN_IF_ERROR(call.is_thorough() ? FlushAndReleaseLogs()
-                                            : Flush({}, &handle));
-  LISSOM_RETURN_IF_ERROR(call.Run());
+  const auto flush = [&](bool is_thorough) {
+    return is_thorough ? FlushAndReleaseLogs() : Flush({}, &handle);
+  };
+  LISSOM_RETURN_IF_ERROR(
+      CompactAndErase(deps_, *family, options, begin, end, flush));
   space_.TrimReserve();  // The caller wants space back.
   return absl::OkStatus();
 }

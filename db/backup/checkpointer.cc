@@ -5,7 +5,6 @@
 
 #include "db/backup/checkpoint.h"
 #include "db/backup/rocksdb_options_file.h"
-#include "db/jobs/manifest_wait.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/quiet_log.h"

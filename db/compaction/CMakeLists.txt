@@ -2,22 +2,18 @@
 lissom_library(compaction
   COLD
     blob_picker.cc
-    common_sequence.cc
     compaction.cc
     compaction_job.cc
     compaction_memory.cc
     compaction_scheduler.cc
-    copy_guard.cc
     dead_tables.cc
     fit_plan.cc
-    front_deletes.cc
     hidden_bytes.cc
-    input_range_deletes.cc
     level_rules.cc
     level_targets.cc
     manual_compaction.cc
     part_runner.cc
-    patience.cc plan_maker.cc
+    plan_maker.cc
     plan_parts.cc
     rules.cc
     shortcuts.cc

@@ -1,5 +1,19 @@
-#include "db/compaction/blob_picker.h"
-
+// Picks compactions that free the dead bytes of blob files
+// (db/data_files/blob_set.h). The functions here do no I/O.
+//
+// A file is freed by *emptying* it: each table that refers to it is rewritten,
+// and the live values move to the blob file of the new table. This is due when
+// a column family has more dead bytes than a third of its tables and live
+// values. A small family may have as many dead bytes as live ones, up to 1.5
+// times max_bytes_for_level_base, because a few compactions of level 0 find
+// that many. The deadest files are emptied, several at a time, because the same
+// tables usually refer to all of them. The shorter the disk space is, the fewer
+// dead bytes are needed.
+//
+// No state is kept between the plans: a file from which values have moved is
+// deader than before, so it is chosen again. Repeated plans come to an end,
+// because each one moves a value into a file without dead bytes, or takes a
+// table out of level 0.
 #include <algorithm>
 #include <cstddef>
 #include <functional>
@@ -7,6 +21,7 @@
 #include <set>
 #include <utility>
 
+#include "db/compaction/rules.h"
 #include "db/output/blob_output.h"
 
 namespace lissom {

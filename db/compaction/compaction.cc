@@ -4,7 +4,6 @@
 #include <cstddef>
 #include <string_view>
 
-#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/plan_maker.h"
@@ -20,9 +19,12 @@ bool ShareKeys(const Version& version, Version::Level tables) {
                              b->meta().smallest.user_key) < 0;
   });
   return std::ranges::adjacent_find(tables, [&](const auto& a, const auto& b) {
-           return SharesKeys(order, a->meta(), b->meta());
+           return SharesKeys(order, SpanOf(a->meta()), SpanOf(b->meta()));
          }) != tables.end();
 }
+
+constexpr char kLeavesTables[] =
+    "leaves tables of its range in the start level";
 
 // Does the plan leave a table in the start level that it must include?
 bool LeavesTables(const CompactionPlan& plan) {
@@ -38,107 +40,93 @@ bool LeavesTables(const CompactionPlan& plan) {
       continue;
     }
     for (size_t i = 0; i < taken; ++i) {
-      if (SharesKeys(order, table->meta(), plan.inputs[i]->meta())) return true;
+      if (SharesKeys(order, SpanOf(table->meta()),
+                     SpanOf(plan.inputs[i]->meta())))
+        return true;
     }
   }
   return taken < plan.inputs.size();
 }
 
-// Are `taken` the tables of `level` that the plan must merge with the tables
-// `above`? Those of a later step may begin before them. None may extend beyond
-// its end.
-bool TakesOverlapped(const CompactionPlan& plan, const Version::Level& above,
-                     int level, const Version::Level& taken) {
-  const KeyOrder& order = plan.version->order();
-  KeySpan span = RangeOf(order, above);
-  if (plan.begin.has_value()) span.begin = *plan.begin;
-  Version::Level tables = plan.version->Overlapping(level, span);
-  std::erase_if(tables, [&](const auto& table) {
-    return plan.end.has_value() &&
-           order.CompareUser(table->meta().smallest.user_key, *plan.end) >= 0;
-  });
-  return tables == taken && (!plan.end.has_value() || taken.empty() ||
-                             taken.back()->meta().EndsBefore(order, *plan.end));
-}
-
+// Does the plan have exactly the tables of the lower levels that it must merge?
+// Those of a later step may begin before the tables above them. None may extend
+// beyond the end of the step.
 bool TakesOverlapped(const CompactionPlan& plan) {
-  if (plan.passed == 0) {
-    return TakesOverlapped(plan, plan.inputs, plan.output_level,
-                           plan.overlapping);
+  const KeyOrder& order = plan.version->order();
+  Version::Level above = plan.inputs;
+  for (int n = plan.LevelOfOverlapping(0); n <= plan.output_level; ++n) {
+    KeySpan span = RangeOf(order, above);
+    if (plan.begin.has_value()) span.begin = *plan.begin;
+    for (const auto& table : plan.version->Overlapping(n, span)) {
+      const TableMetadata& meta = table->meta();
+      if (plan.end.has_value() && !meta.EndsBefore(order, *plan.end)) {
+        if (order.CompareUser(meta.smallest.user_key, *plan.end) >= 0) break;
+        return false;
+      }
+      if (plan.LevelOfOverlapping(above.size() - plan.inputs.size()) != n)
+        return false;
+      above.push_back(table);
+    }
   }
-  if (plan.passed > plan.overlapping.size() ||
-      plan.output_level < plan.start_level + 2) {
-    return false;
-  }
-  const auto lower =
-      plan.overlapping.begin() + static_cast<ptrdiff_t>(plan.passed);
-  Version::Level above(plan.overlapping.begin(), lower);
-  if (!TakesOverlapped(plan, plan.inputs, plan.output_level - 1, above)) {
-    return false;
-  }
-  above.insert(above.end(), plan.inputs.begin(), plan.inputs.end());
-  return TakesOverlapped(plan, above, plan.output_level,
-                         {lower, plan.overlapping.end()});
+  return plan.passed <= plan.overlapping.size() &&
+         plan.LevelOfOverlapping(0) > plan.start_level &&
+         std::ranges::equal(Version::Tables(above).subspan(plan.inputs.size()),
+                            plan.overlapping);
 }
 
-absl::Status Broken(const CompactionPlan& plan, absl::string_view what) {
-  return absl::InternalError(
-      absl::StrCat("plan \"", DebugString(plan), "\": ", what));
-}
-
-// Checks a plan whose tables stay in their level.
-absl::Status CheckStay(const CompactionPlan& plan) {
-  if (plan.moves() || !plan.overlapping.empty()) {
-    return Broken(plan, "stays in its level, and would move or merge");
-  }
-  if (plan.removes()) {
+// These two return the invariant that the plan breaks, or an empty string.
+std::string FlawOfStay(const CompactionPlan& plan) {
+  if (plan.moves() || !plan.overlapping.empty())
+    return "stays in its level, and would move or merge";
+  if (plan.removes())
     return MayRemove(plan)
-               ? absl::OkStatus()
-               : Broken(plan,
-                        "removes live data, or tables that hide older ones");
-  }
+               ? ""
+               : "removes live data, or tables that hide older ones";
   if (plan.kind == CompactionPlan::Kind::kTrim) {
     return plan.inputs.size() == 1 &&
                    plan.inputs[0]->meta().global_sequence != 0
-               ? absl::OkStatus()
-               : Broken(plan, "can trim only one ingested table");
+               ? ""
+               : "can trim only one ingested table";
   }
-  if (plan.start_level > 0) {
-    return LeavesTables(plan)
-               ? Broken(plan, "leaves tables of its range in the start level")
-               : absl::OkStatus();
-  }
+  if (plan.start_level > 0) return LeavesTables(plan) ? kLeavesTables : "";
   // The tables must be consecutive in age. Otherwise another table would have
   // sequences between those of the merged table.
-  const Version::Level& tables = plan.version->level(0);
-  const auto first = std::search(tables.begin(), tables.end(),
-                                 plan.inputs.begin(), plan.inputs.end());
-  if (first == tables.end() ||
+  if (std::ranges::search(plan.version->level(0), plan.inputs).empty() ||
       (plan.inputs.size() < 2 && !plan.cuts.divide())) {
-    return Broken(plan, "merges tables that do not follow each other in age");
+    return "merges tables that do not follow each other in age";
   }
-  return absl::OkStatus();
+  return "";
 }
 
-constexpr char kDeferralUrl[] = "lissom/compaction#Deferral";
+std::string FlawOfDescent(const CompactionPlan& plan) {
+  // Between two steps an ingestion may add tables to these levels. They share
+  // no key with the inputs.
+  for (int n = plan.start_level + 1; n < plan.LevelOfOverlapping(0); ++n) {
+    if (!plan.begin.has_value() && !plan.version->level(n).empty())
+      return absl::StrCat("skips tables of level ", n);
+  }
+  // In a level below 0, each user key is in one table only. So a plan may take
+  // any tables there, as long as it leaves out no table between them.
+  //
+  // Later steps are not checked, because the first one was. Tables that came
+  // into the start level since then are between the inputs, or were merged from
+  // tables that share no key with the inputs.
+  if (!plan.begin.has_value() && LeavesTables(plan)) return kLeavesTables;
+  if (!TakesOverlapped(plan))
+    return "does not take what it overlaps in the output level";
+  if (plan.moves() && (plan.end.has_value() || !plan.overlapping.empty() ||
+                       ShareKeys(*plan.version, plan.inputs)))
+    return "moves tables that it would have to merge";
+  return "";
+}
 
 }  // namespace
-
-absl::Status Deferred(Deferral why, const std::string& message) {
-  const std::string digit = absl::StrCat(static_cast<int>(why));
-  absl::Status status = absl::CancelledError(message);
-  status.SetPayload(kDeferralUrl, absl::Cord(digit));
-  return status;
-}
-
-Deferral DeferralOf(const absl::Status& status) {
-  const auto digit = status.GetPayload(kDeferralUrl);
-  return static_cast<Deferral>(digit.has_value() ? (*digit)[0] - '0' : 0);
-}
 
 Version::Level CompactionPlan::tables() const {
   Version::Level all = inputs;
   all.insert(all.end(), overlapping.begin(), overlapping.end());
+  for (const Shortcut& shortcut : shortcuts)
+    all.insert(all.end(), shortcut.tables.begin(), shortcut.tables.end());
   return all;
 }
 
@@ -181,22 +169,16 @@ uint64_t CompactionPlan::moved_blob_bytes() const {
   return bytes;
 }
 
-ExpiryTime CompactionPlan::first_expiry() const {
-  if (is_only_an_edit() && (moves() || reason != Reason::kExpiry)) return 0;
+std::pair<ExpiryTime, ExpiryTime> CompactionPlan::expiries() const {
+  if (moves() || (removes() && reason != Reason::kExpiry)) return {};
   ExpiryTime first = 0;
+  ExpiryTime last = 0;
   for (const auto& table : tables()) {
     const ExpiryTime time = table->meta().first_expiry;
     if (time != 0 && (first == 0 || time < first)) first = time;
-  }
-  return first;
-}
-
-ExpiryTime CompactionPlan::last_expiry() const {
-  ExpiryTime last = 0;
-  for (const auto& table : tables()) {
     last = std::max(last, table->meta().last_expiry);
   }
-  return first_expiry() == 0 ? 0 : last;
+  return {first, first == 0 ? 0 : last};
 }
 
 absl::Status CheckPlan(const CompactionPlan& plan) {
@@ -206,31 +188,12 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
     return absl::InternalError("a plan without inputs or levels");
   }
   if (plan.measures()) return absl::OkStatus();
-  if (plan.removes() || plan.stays_in_level()) return CheckStay(plan);
-  // Between two steps an ingestion may add tables to these levels. They share
-  // no key with the inputs.
-  for (int n = plan.start_level + 1; n < plan.LevelOfOverlapping(0); ++n) {
-    if (!plan.begin.has_value() && !plan.version->level(n).empty()) {
-      return Broken(plan, absl::StrCat("skips tables of level ", n));
-    }
-  }
-  // In a level below 0, each user key is in one table only. So a plan may take
-  // any tables there, as long as it leaves out no table between them.
-  //
-  // Later steps are not checked, because the first one was. Tables that came
-  // into the start level since then are between the inputs, or were merged from
-  // tables that share no key with the inputs.
-  if (!plan.begin.has_value() && LeavesTables(plan)) {
-    return Broken(plan, "leaves tables of its range in the start level");
-  }
-  if (!TakesOverlapped(plan)) {
-    return Broken(plan, "does not take what it overlaps in the output level");
-  }
-  if (plan.moves() && (plan.end.has_value() || !plan.overlapping.empty() ||
-                       ShareKeys(*plan.version, plan.inputs))) {
-    return Broken(plan, "moves tables that it would have to merge");
-  }
-  return absl::OkStatus();
+  const std::string flaw = plan.removes() || plan.stays_in_level()
+                               ? FlawOfStay(plan)
+                               : FlawOfDescent(plan);
+  if (flaw.empty()) return absl::OkStatus();
+  return absl::InternalError(
+      absl::StrCat("plan \"", DebugString(plan), "\": ", flaw));
 }
 
 std::string_view ReasonName(CompactionPlan::Reason reason) {

@@ -16,7 +16,7 @@
 //             `inputs` is the same.
 //   merge     The start level and the output level are level 0. Tables that are
 //             consecutive in age become one table, so that reads search fewer
-//             tables. A division makes up to three (skipped_range.h).
+//             tables. A division makes up to three (skipped_range.cc).
 //   trim      The first keys of one ingested table are written again in its
 //             level, and the others stay in its file (table_trim.h).
 //   remove    Range deletes hide the tables from all readers, or all their
@@ -27,7 +27,7 @@
 //             compaction.
 //
 // Plans of the first two kinds run in steps (steps.h), each a plan of its own.
-// The step of a shortcut (shortcuts.h) passes the base level: it merges all
+// The step of a shortcut (shortcuts.cc) passes the base level: it merges all
 // tables that this level has in its range, too, and writes into the next one.
 #ifndef LISSOM_DB_COMPACTION_COMPACTION_H_
 #define LISSOM_DB_COMPACTION_COMPACTION_H_
@@ -116,7 +116,7 @@ struct CompactionPlan {
   size_t readahead_bytes = size_t{1} << 20;
 
   // Blob files, ascending. The values that the tables have in the former move
-  // out of them (blob_picker.h). Those in the latter are not read, even for a
+  // out of them (blob_picker.cc). Those in the latter are not read, even for a
   // merge operator or a filter.
   std::vector<uint64_t> emptied_blob_files;
   std::vector<uint64_t> damaged_blob_files;
@@ -133,9 +133,9 @@ struct CompactionPlan {
   int LevelOfOverlapping(size_t index) const {
     return index < passed ? output_level - 1 : output_level;
   }
-  Version::Level tables() const;  // `inputs`, then `overlapping`.
+  Version::Level tables() const;  // `inputs`, `overlapping`, then shortcuts'.
   KeySpan span() const;           // Of these tables.
-  // The sorted runs of these tables, with their levels: each table of level 0
+  // The sorted runs of a step, with their levels: each table of level 0
   // is one, and all tables of a deeper level together are one.
   std::vector<std::pair<int, Version::Tables>> runs() const;
   // Of inputs and overlapping. For a trim: about what it takes off its input.
@@ -144,8 +144,7 @@ struct CompactionPlan {
   uint64_t moved_blob_bytes() const;  // An upper limit.
   // The earliest first_expiry and the latest last_expiry of the tables that the
   // plan merges or finds expired. 0: they have no puts with expiry.
-  ExpiryTime first_expiry() const;
-  ExpiryTime last_expiry() const;
+  std::pair<ExpiryTime, ExpiryTime> expiries() const;
 };
 
 using MaybePlan = std::optional<CompactionPlan>;
@@ -156,16 +155,6 @@ inline constexpr TableReadOptions kCompactionReads = {
     .fill_cache = false,
     .io = {.kind = IoContext::Kind::kTable,
            .priority = IoContext::Priority::kCompaction}};
-
-// Why a plan has ended without its edit, although nothing has failed.
-enum class Deferral : char {
-  kNone,
-  kTrimWaits,  // The trim may be possible as soon as files are removed.
-  kNoTrim,     // It will probably stay impossible.
-};
-// The kCancelled with which such a plan ends, and the way back.
-absl::Status Deferred(Deferral why, const std::string& message);
-Deferral DeferralOf(const absl::Status& status);
 
 // kInternal: the plan breaks an invariant. Running it would lose keys or bring
 // old versions back. Cheap: it only compares the first and last keys of tables.

@@ -4,14 +4,13 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "db/compaction/copy_guard.h"
-#include "db/compaction/input_range_deletes.h"
 #include "db/compaction/part_runner.h"
 #include "db/compaction/plan_maker.h"
 #include "db/compaction/plan_parts.h"
@@ -21,9 +20,7 @@
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/output/job_packing.h"
-#include "db/version/level_iterator.h"
 #include "lissom/compaction_filter.h"
-#include "table/merging_iterator.h"
 #include "util/binding_filter.h"
 #include "util/excess.h"
 #include "util/status_macros.h"
@@ -31,23 +28,6 @@
 
 namespace lissom {
 namespace {
-
-// Returns an iterator over all entries of the plan's tables, in order. Each
-// sorted run is a source of its own.
-std::unique_ptr<InternalIterator> NewInputIterator(const CompactionPlan& plan,
-                                                   bool keeps_compressed) {
-  const TableReadOptions options = {.verify_checksums = true,
-                                    .fill_cache = false,
-                                    .readahead_bytes = plan.readahead_bytes,
-                                    .large_values_later = true,
-                                    .keeps_compressed = keeps_compressed,
-                                    .io = kCompactionReads.io};
-  const KeyOrder& order = plan.version->order();
-  std::vector<std::unique_ptr<InternalIterator>> sources;
-  for (const auto& [level, run] : plan.runs())
-    sources.push_back(NewLevelIterator(order, run, options));
-  return NewMergingIterator(order, std::move(sources));
-}
 
 // Returns what is left of a table from `end` on, after a step has read `read`.
 absl::StatusOr<TableMetadata> RestOf(const KeyOrder& order,
@@ -124,31 +104,6 @@ PartialTable PartialTableOf(const TableMetadata& table) {
       .number = table.number, .steps = table.steps, .entries = table.entries};
 }
 
-// Returns the creation time of the oldest input. The new tables get it, because
-// a table with old entries is old, even if it also has new ones.
-uint64_t OldestCreationTime(const CompactionPlan& plan) {
-  uint64_t oldest = 0;
-  for (const auto& table : plan.tables()) {
-    const uint64_t time = table->meta().creation_time;
-    if (time != 0 && (oldest == 0 || time < oldest)) oldest = time;
-  }
-  return oldest;
-}
-
-// Returns the tables that the edit may remove, by ascending number. A repair
-// recognises a trim by its link instead.
-std::vector<ReplacedTable> ReplacedBy(const CompactionPlan& plan) {
-  std::vector<ReplacedTable> replaced;
-  if (plan.kind == CompactionPlan::Kind::kTrim) return replaced;
-  for (const auto& table : plan.tables()) {
-    replaced.push_back(
-        {.number = table->meta().number, .id = table->meta().id});
-  }
-  std::sort(replaced.begin(), replaced.end(),
-            [](const auto& a, const auto& b) { return a.number < b.number; });
-  return replaced;
-}
-
 bool IsBottommost(const CompactionPlan& plan) {
   return plan.output_level > 0 &&
          !plan.version->OverlapsBelow(plan.output_level + 1, plan.span());
@@ -191,9 +146,19 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   const bool starts_anew = plan.output_level == Version::kLevels - 1 &&
                            input.options.compaction_filter_factory != nullptr &&
                            input.options.ttl > absl::ZeroDuration();
-  if (!starts_anew) options.creation_time = OldestCreationTime(plan);
+  for (const auto& table : plan.tables()) {
+    const TableMetadata& meta = table->meta();
+    // A table with old entries is old, even if it also has new ones.
+    if (!starts_anew && meta.creation_time != 0 &&
+        (options.creation_time == 0 ||
+         meta.creation_time < options.creation_time))
+      options.creation_time = meta.creation_time;
+    // A repair recognises a trim by its link instead.
+    if (plan.kind != CompactionPlan::Kind::kTrim)
+      options.replaces.push_back({.number = meta.number, .id = meta.id});
+  }
+  std::ranges::sort(options.replaces, {}, &ReplacedTable::number);
   options.version = plan.version;
-  options.replaces = ReplacedBy(plan);
   options.common_sequence =
       std::min(input.common_sequence, input.snapshots.front());
   options.is_bottommost =
@@ -221,6 +186,30 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   }
   return options;
 }
+
+// Keeps the values from the user's filter that MayHaveCopy.
+class CopyGuard final : public CompactionFilter {
+ public:
+  CopyGuard(const CompactionPlan& plan, const InternalIterator& entries,
+            CompactionFilter* filter)
+      : plan_(plan), entries_(entries), filter_(filter) {}
+
+  // The input is at the entry of this value, unless the value was folded from
+  // operands. Such a value has no copy, so both answers are right for it.
+  Decision Filter(std::string_view key, std::string_view value,
+                  std::string* new_value) override {
+    if (entries_.Valid() &&
+        plan_.version->order().IsSameKey(entries_.key().user_key, key) &&
+        MayHaveCopy(plan_, entries_.key()))
+      return Decision::kKeep;
+    return filter_->Filter(key, value, new_value);
+  }
+
+ private:
+  const CompactionPlan& plan_;
+  const InternalIterator& entries_;
+  CompactionFilter* const filter_;
+};
 
 // Merges the parts of one plan.
 class Merge {
@@ -255,7 +244,10 @@ class Merge {
 
  private:
   struct alignas(64) Part {  // Each thread counts in its own cache line.
-    std::unique_ptr<InputRangeDeletes> ranges;
+    // All range deletes, which decide about the entries, and those that the new
+    // tables get. The merge may drop any number of entries between the two.
+    std::unique_ptr<RangeDeleteStream> all_ranges;
+    std::unique_ptr<RangeDeleteStream> kept_ranges;
     std::unique_ptr<TableOutput> output;  // Null until the part begins.
     std::vector<SourceCounts> read;       // From each run.
     OutputResult result;
@@ -264,7 +256,9 @@ class Merge {
 
     absl::Status FinishTables() {
       LISSOM_RETURN_IF_ERROR(FinishPart(*output, result));
-      return ranges->status();
+      if (all_ranges == nullptr) return absl::OkStatus();
+      LISSOM_RETURN_IF_ERROR(all_ranges->status());
+      return kept_ranges->status();
     }
   };
 
@@ -279,6 +273,8 @@ class Merge {
         NewInputIterator(plan, copies);
     const std::unique_ptr<CompactionFilter> user_filter =
         NewUserFilter(*entries);
+    const auto& factory = input_.options.compaction_filter_factory;
+    const bool filters_all = factory != nullptr && factory->IgnoresSnapshots();
     CopyGuard guard(plan, *entries, user_filter.get());
     state.read.resize(plan.runs().size());
     PartInput part = {
@@ -294,7 +290,7 @@ class Merge {
                   .filter = user_filter ? &guard : nullptr,
                   .expiry_aware =
                       dynamic_cast<ExpiryAwareFilter*>(user_filter.get()),
-                  .newest_snapshot = NewestSnapshot()},
+                  .newest_snapshot = filters_all ? 0 : input_.newest_snapshot},
         .keeps_compressed = copies,
         .early_end = [&] { return EarlyEndOf(state, is_last); },
         // The next step needs an input.
@@ -302,19 +298,26 @@ class Merge {
         .sources = state.read};
     if (index > 0) part.begin = cuts_[index - 1];
     if (!is_last) part.end = cuts_[index];
-    state.ranges = std::make_unique<InputRangeDeletes>(plan, input_.snapshots,
-                                                       part.begin, part.end);
-    DeeperLevels deeper(plan.version, plan.output_level);
+    RangeDeleteStream::Options ranges = {
+        .snapshots = input_.snapshots, .begin = part.begin, .end = part.end};
+    state.all_ranges = NewInputRangeDeletes(plan, ranges);
     // A merge within level 0 does not include all older tables, so it must keep
-    // the tombstones.
-    EntryFilter filter(
-        plan.version->order(), input_.snapshots,
-        plan.output_level == 0
-            ? EntryFilter::MayLieDeeper()
-            : [&deeper](std::string_view key) { return deeper.MayHold(key); },
-        state.ranges->all());
+    // the tombstones and range deletes.
+    DeeperLevels deeper(plan.version, plan.output_level);
+    EntryFilter::MayLieDeeper may_hold;
+    if (plan.output_level > 0) {
+      may_hold = [&deeper](std::string_view key) {
+        return deeper.MayHold(key);
+      };
+      ranges.may_lie_deeper = [deeper](const KeyRange& keys) {
+        return deeper.MayMeet(keys);
+      };
+    }
+    state.kept_ranges = NewInputRangeDeletes(plan, ranges);
+    EntryFilter filter(plan.version->order(), input_.snapshots, may_hold,
+                       state.all_ranges.get());
     OutputOptions options = OptionsOf(part);
-    options.range_deletes = state.ranges->kept();
+    options.range_deletes = state.kept_ranges.get();
     options.step_notes = [this](const EndLimit& end) { return NotesFor(end); };
     state.output = std::make_unique<TableOutput>(deps_, std::move(options));
     LISSOM_RETURN_IF_ERROR(FeedPart(part, filter, *state.output, state.result));
@@ -465,12 +468,6 @@ class Merge {
         older_snapshots});
   }
 
-  SequenceNumber NewestSnapshot() const {
-    const auto& factory = input_.options.compaction_filter_factory;
-    if (factory != nullptr && factory->IgnoresSnapshots()) return 0;
-    return input_.newest_snapshot;
-  }
-
   bool IsCancelled() const {
     const auto& flag = input_.plan.cancelled;
     return (flag != nullptr && flag->load(std::memory_order_relaxed)) ||
@@ -488,9 +485,9 @@ class Merge {
 
 absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,
                                          const CompactionInput& input) {
-  TableTrim trim(deps, input.plan);
+  LISSOM_ASSIGN_OR_RETURN(const TrimEnd end, BeginTrim(deps, input.plan));
   CompactionPlan step = input.plan;
-  LISSOM_ASSIGN_OR_RETURN(step.end, trim.Begin());
+  step.end = end.key;
   const CompactionInput of_step = {.plan = step,
                                    .options = input.options,
                                    .snapshots = input.snapshots,
@@ -500,22 +497,53 @@ absl::StatusOr<CompactionResult> RunTrim(const OutputDeps& deps,
                                    .newest_snapshot = input.newest_snapshot};
   Merge merge(deps, of_step);
   LISSOM_ASSIGN_OR_RETURN(CompactionResult result, merge.RunAll());
-  LISSOM_RETURN_IF_ERROR(trim.LinkRest(result.counts.bytes_written,
-                                       result.edit.added.back().table));
+  LISSOM_RETURN_IF_ERROR(LinkRest(deps, step, end, result.counts.bytes_written,
+                                  result.edit.added.back().table));
   ++result.outputs;
   result.end.reset();
   merge.Release();
-  trim.Release();
   return result;
 }
 
 }  // namespace
 
+SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
+                                const Version& current, SequenceNumber flushed,
+                                Version::Level retired) {
+  // CompactRange tells the old tables of level 0 by their smallest sequences.
+  if (plan.is_only_an_edit() || plan.output_level == 0 ||
+      !IsWorthRaising(plan.input_entries())) {
+    return 0;
+  }
+  std::set<uint64_t> own;
+  SequenceNumber newest = 0;
+  for (const auto& table : plan.tables()) {
+    own.insert(table->meta().number);
+    newest = std::max(newest, table->meta().largest_sequence);
+  }
+  SequenceNumber end = std::min(newest, flushed) + 1;
+  KeySpan range = plan.span();
+  if (plan.end && current.order().CompareUser(*plan.end, range.end) <= 0)
+    range = {.begin = range.begin, .end = *plan.end, .end_exclusive = true};
+  Version::Level above = std::move(retired);
+  for (int level = 0; level < plan.output_level; ++level) {
+    const Version::Level tables = current.Overlapping(level, range);
+    above.insert(above.end(), tables.begin(), tables.end());
+  }
+  for (const auto& table : above) {
+    const TableMetadata& meta = table->meta();
+    if (!own.contains(meta.number) &&
+        SharesKeys(current.order(), range, SpanOf(meta)))
+      end = std::min(end, meta.smallest_sequence);
+  }
+  return end == 0 ? 0 : end - 1;
+}
+
 absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
                                                const CompactionInput& input) {
   const CompactionPlan& plan = input.plan;
   LISSOM_RETURN_IF_ERROR(CheckPlan(plan));
-  if (plan.removes() && plan.last_expiry() > input.expired_by) {
+  if (plan.removes() && plan.expiries().second > input.expired_by) {
     return absl::CancelledError("the clock went back after the plan was made");
   }
   if (plan.is_only_an_edit()) {

@@ -73,6 +73,17 @@ struct CompactionResult {
   std::optional<std::string> end = std::nullopt;
 };
 
+// Returns the common sequence (db/history/raised_sequences.h) of the plan: no
+// table above its output has older changes in its range, except its own. It is
+// at most that of the newest input, and does not consider snapshots. 0: the
+// plan keeps all sequences. Requires: `current` is not older than the plan, and
+// has all changes up to `flushed`. `retired` are tables that were above, and
+// whose files still exist. A repair may take them in place of their successors,
+// which have higher sequences.
+SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
+                                const Version& current, SequenceNumber flushed,
+                                Version::Level retired = {});
+
 // Errors: kCancelled; kDataLoss, with the name of the damaged input; kInternal,
 // if the plan, the order of entries or their count is wrong; and I/O errors. A
 // plan that is only an edit does no I/O. Exceptions of the compaction filter

@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/compaction/blob_picker.h"
-#include "db/compaction/shortcuts.h"
-#include "db/compaction/skipped_range.h"
+#include "db/compaction/table_trim.h"
 #include "db/filename.h"
 #include "util/check.h"
 #include "util/error.h"
@@ -51,19 +49,13 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
     plan->damaged_blob_files.assign(state_.quarantined.begin(),
                                     state_.quarantined.end());
   }
-  Running running = {.claims = {},
-                     .request = request,
-                     .failures_before = failures_,
-                     .budget = plan->budget,
-                     .splits = plan->splits};
-  running.claims.Add(version->order(), *plan);
-  const auto at = running_.emplace(plan->id, std::move(running)).first;
-  try {
-    if (request != nullptr) request->NoteStarted(*plan);
-  } catch (...) {
-    running_.erase(at);
-    throw;
-  }
+  // Nothing may throw once the request knows of the plan.
+  std::map<uint64_t, Running> started;
+  started[plan->id] = {{}, plan->budget, plan->splits};
+  started[plan->id].claims.Add(*plan);
+  if (request != nullptr) request->NoteStarted(*plan);
+  running_.merge(started);
+  waits_to_trim_ |= plan->kind == CompactionPlan::Kind::kTrim;
   ++last_id_;
   return std::move(plan);
 }
@@ -186,7 +178,6 @@ void CompactionScheduler::NoteSpace() {
   if (std::exchange(waits_to_trim_, false)) {
     trim_at_ = -absl::InfiniteDuration();
   }
-  for (auto& [id, running] : running_) running.has_new_space = true;
 }
 
 // --- Ended plans -------------------------------------------------------------
@@ -220,59 +211,42 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
                                    const absl::Status& status,
                                    const VersionPtr& version,
                                    const Conditions& conditions) {
-  const auto at = running_.find(plan.id);
-  LISSOM_DCHECK(at != running_.end());
-  if (at == running_.end()) return;
-  const Running ended = std::move(at->second);
-  running_.erase(at);  // First, because the rest may throw.
+  // This comes first, because the rest may throw.
+  if (running_.erase(plan.id) == 0) return;
   NotePlanEnded();
-  if (ended.request != nullptr) ended.request->NoteEnded(status);
-  // No smaller plan can be tried, so the request would repeat this one.
-  if (ended.request != nullptr && (ended.budget == 0 || plan.is_try) &&
-      absl::IsResourceExhausted(status)) {
-    ended.request->Stop(status);
+  const absl::Duration now = conditions.now;
+  const bool is_full = absl::IsResourceExhausted(status);
+  if (const auto request = RequestOf(plan); request != nullptr) {
+    request->NoteEnded(status);
+    // No smaller plan can be tried, so the request would repeat this one.
+    if (is_full && (plan.budget == 0 || plan.is_try)) request->Stop(status);
   }
-  if (status.ok()) {
-    NoteSuccess(ended);
-    state_.patience.NoteCompaction(plan, *version, options_);
-  } else if (!absl::IsCancelled(status)) {
-    if (absl::IsResourceExhausted(status)) NoteFullDisk(ended, conditions.now);
-    NoteFailure(status, conditions.now);
-  } else {
-    NoteDeferral(plan, ended, DeferralOf(status), conditions.now);
+  if (plan.kind == CompactionPlan::Kind::kTrim) {
+    waits_to_trim_ &= KindOf(status) == kTrimWaits;
+    if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
+    if (KindOf(status) == kNoTrim) trim_at_ = now + absl::Minutes(10);
   }
-  SettleRequests(version);
-  if (status.ok()) HandLostTimeOn(plan, *version);
-}
-
-// If a plan began before the last failure, its success does not show that the
-// cause of the failure is gone.
-void CompactionScheduler::NoteSuccess(const Running& ended) {
-  if (ended.splits) failed_splits_ = 0;
-  if (ended.claims.measures || ended.failures_before != failures_) return;
-  failures_in_a_row_ = 0;
-  largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
-  error_ = absl::OkStatus();
-}
-
-void CompactionScheduler::NoteFullDisk(const Running& ended,
-                                       absl::Duration now) {
-  if (!ended.splits) {
-    largest_budget_ = ended.budget / 2;
-  } else if (++failed_splits_ >= kQuickSplits) {
+  if (is_full && !plan.splits) {
+    largest_budget_ = plan.budget / 2;
+  } else if (is_full && ++failed_splits_ >= kQuickSplits) {
     split_at_ =
         now + absl::Minutes(1 << std::min(failed_splits_ - kQuickSplits, 6));
   }
-}
-
-void CompactionScheduler::NoteDeferral(const CompactionPlan& plan,
-                                       const Running& ended, Deferral why,
-                                       absl::Duration now) {
-  if (plan.kind == CompactionPlan::Kind::kTrim) {
-    waits_to_trim_ = why == Deferral::kTrimWaits && !ended.has_new_space;
-    if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
-    if (why == Deferral::kNoTrim) trim_at_ = now + absl::Minutes(10);
+  if (status.ok()) {
+    if (plan.splits) failed_splits_ = 0;
+    // If a plan began before the last failure, its success does not show that
+    // the cause of the failure is gone.
+    if (!plan.measures() && plan.id > last_id_at_failure_) {
+      failures_in_a_row_ = 0;
+      largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
+      error_ = absl::OkStatus();
+    }
+    state_.patience.NoteCompaction(plan, *version, options_);
+  } else if (!absl::IsCancelled(status)) {
+    NoteFailure(status, now);
   }
+  SettleRequests(version);
+  if (status.ok()) HandLostTimeOn(plan, *version);
 }
 
 void CompactionScheduler::NoteFailure(const absl::Status& status,
@@ -282,26 +256,21 @@ void CompactionScheduler::NoteFailure(const absl::Status& status,
   // is space.
   const int max_doublings = absl::IsResourceExhausted(status) ? 3 : 8;
   ++failures_;
-  if (!QuarantineDamaged(status)) {
+  last_id_at_failure_ = last_id_;
+  ErrorDetail detail = DetailOf(status).value_or(ErrorDetail{});
+  const std::optional<ParsedFileName> file =
+      ParseFileName(detail.file.substr(detail.file.rfind('/') + 1));
+  const bool has_quarantined =
+      absl::IsDataLoss(status) && file.has_value() &&
+      (file->type == FileType::kTable || file->type == FileType::kBlob) &&
+      state_.quarantined.insert(file->number).second;
+  if (!has_quarantined) {
     retry_at_ =
         now + absl::Seconds(1 << std::min(failures_in_a_row_, max_doublings));
     ++failures_in_a_row_;
   }
-  ErrorDetail detail = DetailOf(status).value_or(ErrorDetail{});
   detail.severity = Severity::kJob;
   error_ = WithDetail(status, detail);
-}
-
-// If `status` names a damaged table or blob file that is not in quarantine yet,
-// puts it there and returns true.
-bool CompactionScheduler::QuarantineDamaged(const absl::Status& status) {
-  const std::optional<ErrorDetail> detail = DetailOf(status);
-  if (!absl::IsDataLoss(status) || !detail.has_value()) return false;
-  const std::string name = detail->file.substr(detail->file.rfind('/') + 1);
-  const std::optional<ParsedFileName> file = ParseFileName(name);
-  return file.has_value() &&
-         (file->type == FileType::kTable || file->type == FileType::kBlob) &&
-         state_.quarantined.insert(file->number).second;
 }
 
 // --- Requests ---------------------------------------------------------------
@@ -329,20 +298,12 @@ void CompactionScheduler::Cancel(const ManualCompaction& request) {
   std::erase_if(requests_, [](const auto& there) { return there->done(); });
 }
 
-// Advances the requests, ends those that need a damaged table, and removes
-// those that are done.
+// Advances the requests, and removes those that are done.
 void CompactionScheduler::SettleRequests(const VersionPtr& version) {
   if (requests_.empty()) return;
   const PlanMaker maker(version, options_, state_.quarantined);
   for (const auto& request : requests_) {
-    if (RunsPlanUpTo(request->after_plan())) continue;
-    request->Settle(maker);
-    const MaybePlan plan = request->Want(maker);
-    if (!plan.has_value()) continue;
-    const std::optional<uint64_t> damaged = maker.QuarantinedIn(*plan);
-    if (!damaged.has_value()) continue;
-    request->Stop(absl::DataLossError(
-        absl::StrCat("table ", *damaged, " in the range is corrupt")));
+    if (!RunsPlanUpTo(request->after_plan())) request->Settle(maker);
   }
   std::erase_if(requests_, [](const auto& there) { return there->done(); });
 }

@@ -13,7 +13,7 @@
 // column families leave (fit_plan.h). If the plan that is due does not fit,
 // other plans that free space come first.
 //
-// A plan for level 0 gets shortcuts (shortcuts.h) if the disk has space for
+// A plan for level 0 gets shortcuts (shortcuts.cc) if the disk has space for
 // them.
 //
 // While `disable_auto_compactions` is set, only requests for ranges run.
@@ -41,8 +41,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -77,13 +75,6 @@ class CompactionScheduler {
   // Would Next return a plan, or end a request? Cost: it reads the metadata of
   // all tables.
   bool HasWork(const VersionPtr& version, const Conditions& conditions) const;
-
-  // Returns when Next may return a plan that it does not return now, although
-  // the tree stays the same and no compaction has failed.
-  PickAgain WhenToPickAgain(const Version& version,
-                            const Conditions& conditions) const {
-    return lissom::WhenToPickAgain(version, options_, conditions);
-  }
 
   // Returns when automatic compactions continue after a failure; nullopt if
   // they do not wait.
@@ -175,11 +166,8 @@ class CompactionScheduler {
   // itself, because that would keep the version alive.
   struct Running {
     Claims claims;
-    std::shared_ptr<ManualCompaction> request;  // May be null.
-    uint64_t failures_before = 0;
     uint64_t budget = 0;
     bool splits = false;
-    bool has_new_space = false;  // NoteSpace was called while it ran.
   };
 
   PlanSearch BeginSearch(const VersionPtr& version,
@@ -194,12 +182,7 @@ class CompactionScheduler {
   bool AnyUnsettled(const VersionPtr& version) const;
   bool MayRun(const Conditions& conditions) const;
   void SettleRequests(const VersionPtr& version);
-  void NoteSuccess(const Running& ended);
-  void NoteFullDisk(const Running& ended, absl::Duration now);
-  void NoteDeferral(const CompactionPlan& plan, const Running& ended,
-                    Deferral why, absl::Duration now);
   void NoteFailure(const absl::Status& status, absl::Duration now);
-  bool QuarantineDamaged(const absl::Status& status);
 
   const ColumnFamilyOptions& options_;
   RuleState state_;
@@ -210,9 +193,10 @@ class CompactionScheduler {
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.
   bool waits_for_space_ = false;
-  bool waits_to_trim_ = false;
+  bool waits_to_trim_ = false;  // Also while a trim runs, until NoteSpace.
   int failures_in_a_row_ = 0;
   uint64_t failures_ = 0;  // In total.
+  uint64_t last_id_at_failure_ = 0;
   // Max budget of the next plans. It is reduced after a plan found the disk
   // full.
   uint64_t largest_budget_ = UINT64_MAX;

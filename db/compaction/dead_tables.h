@@ -6,7 +6,7 @@
 // - A cover of another table (db/output/covers.h) contains all its keys, and is
 //   newer than all its changes. The range deletes of that table also hide
 //   everything that this one hides in deeper levels. Several tables may form
-//   one cover together (front_deletes.h).
+//   one cover together (JoinedCovers).
 // - The table with the cover is in the version, so the range deletes are
 //   durable. If only the memory or a log had them, a power cut could lose them
 //   together with the keys.
@@ -19,6 +19,17 @@
 //   hides older versions, which may not have expired;
 // - no snapshot is older than its newest change. A transaction finds its
 //   conflicts by such changes.
+//
+// A journal is appended in key order, and range deletes remove its front. Its
+// tables need no rewrite: each one is removed whole when the deletes have
+// passed it. So the deletes wait for that.
+//
+//   L0       [c..f) [f..h)             [s-z]     two ranges, and new entries
+//   L6           [e--------k]  [l-r]
+//
+// A *range table* is a table of level 0 that only deletes one range of keys. A
+// flush writes one if the new entries follow its range deletes
+// (db/output/flush_job.h). Only the oldest 16 count, to limit the cost.
 #ifndef LISSOM_DB_COMPACTION_DEAD_TABLES_H_
 #define LISSOM_DB_COMPACTION_DEAD_TABLES_H_
 
@@ -47,6 +58,15 @@ ExpiryTime ExpiryDueAt(const TableMetadata& table);
 // older any more. kMaxSequence: no hidden table waits for a snapshot.
 SequenceNumber HiddenFrom(const Version& version,
                           std::span<const SequenceNumber> snapshots);
+
+// Returns the covers that several range tables form together, if each one
+// continues the one before it.
+std::vector<Cover> JoinedCovers(const Version& version);
+
+// Returns the range tables that should wait: they overlap other tables, and
+// range tables have deleted the front of each of those. None waits if together
+// they keep a quarter of the tree's bytes in use (hidden_bytes.h).
+Version::Level FrontDeletes(const Version& version);
 
 // All covers of a version, which must outlive this. Make it once for many
 // tables, because it joins covers. Immutable.

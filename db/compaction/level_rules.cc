@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "db/compaction/rules.h"
-#include "db/compaction/skipped_range.h"
 #include "util/excess.h"
 
 namespace lissom {
@@ -287,9 +286,8 @@ MaybePlan CompactForReads(const PlanSearch& search) {
 }
 
 MaybePlan MergeStuckLevel0(const PlanSearch& search) {
-  if (!search.Level0IsStuck()) return std::nullopt;
-  const MaybePlan plan = MergeLevel0(search, 2, UINT64_MAX);
-  return plan.has_value() ? FitPlan(*plan, search.space) : std::nullopt;
+  return search.Level0IsStuck() ? MergeLevel0(search, 2, UINT64_MAX)
+                                : std::nullopt;
 }
 
 // At least four neighbours of a level below 0 become one table if together they
@@ -300,12 +298,10 @@ MaybePlan MergeSmallTables(const PlanSearch& search) {
   for (int n = kLastLevel; n > 0; --n) {
     const LevelSummary& level = search.version().summary(n);
     if (level.min_run_weight > target / PlanMaker::kSmallPartOfTarget) continue;
-    const Version::Tables tables = level.tables;
-    for (size_t first = 0; first < tables.size();) {
-      const size_t end = search.EndOfSmallRun(n, first, target);
-      const Version::Tables merged =
-          WorthMerging(tables.subspan(first, end - first));
-      first = std::max(end, first + 1);
+    for (Version::Tables rest = level.tables; !rest.empty();) {
+      const Version::Tables run = search.SmallRun(n, rest, target);
+      rest = rest.subspan(std::max<size_t>(run.size(), 1));
+      const Version::Tables merged = WorthMerging(run);
       if (merged.empty()) continue;
       MaybePlan plan = search.IfFree(
           search.Stay(Reason::kSmallTables, n, {merged.begin(), merged.end()}));

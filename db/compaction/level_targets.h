@@ -21,7 +21,7 @@
 #include <set>
 #include <vector>
 
-#include "db/version/version.h"
+#include "db/compaction/compaction.h"
 #include "lissom/options.h"
 
 namespace lissom {
@@ -39,10 +39,6 @@ struct LevelTargets {
 };
 LevelTargets ComputeLevelTargets(const Version& version,
                                  const ColumnFamilyOptions& options);
-// Uses these values instead of the two options for the sizes of the levels.
-LevelTargets ComputeLevelTargets(const Version& version,
-                                 const ColumnFamilyOptions& options,
-                                 double base_bytes, double multiplier);
 
 // With this many tables, level 0 is compacted before all other levels, so that
 // writes never reach the stop trigger. Slowing the writes down then leaves time
@@ -66,6 +62,38 @@ std::vector<DueLevel> DueLevelsOf(const Version& version,
 // with a part of that level. The ratio of the two levels says how large that
 // part is. Then these bytes count in the next level. 0 if nothing is due.
 uint64_t CompactionDebt(const Version& version, const LevelTargets& targets);
+
+// Returns how many tables level 0 may have in addition to those of the fixed
+// targets. They raise its slowdown trigger, but not its stop trigger, so they
+// must leave room between the two in which writes can be slowed down.
+int MaxPostponedTables(const ColumnFamilyOptions& options);
+
+// Patience is the state of the adaptive policy in one column family. It says
+// how far the tree may grow beyond its fixed targets while
+// reads do not suffer from that.
+//
+// The longer level 0 waits, the more bytes it brings for each byte that it
+// rewrites. Smaller steps between the deeper levels save rewrites for the same
+// reason. Both keep overwritten entries on disk, so together they may take at
+// most 25% of the live data more than the fixed targets do.
+//
+// Threads: thread-compatible.
+class Patience {
+ public:
+  // Returns the bounds up to which compactions are postponed. They are the
+  // fixed targets if nothing may be postponed.
+  LevelTargets Bounds(const Version& version,
+                      const ColumnFamilyOptions& options) const;
+  // Learns from a successful plan. `after` has its result.
+  void NoteCompaction(const CompactionPlan& plan, const Version& after,
+                      const ColumnFamilyOptions& options);
+
+ private:
+  // Level 0 may wait for this many tables, and still stays below its slowdown
+  // trigger until their compaction has finished.
+  float level0_tables_ = 12;
+  float table_bytes_ = 0;  // The mean of the last tables that left level 0.
+};
 
 }  // namespace lissom
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "db/compaction/rules.h"
 #include "lissom/status.h"
-#include "util/check.h"
 #include "util/error.h"
 
 namespace lissom {
@@ -13,39 +13,52 @@ namespace {
 
 using Reason = CompactionPlan::Reason;
 
-uint64_t LargestNumber(const Version& version) {
+uint64_t LargestOf(const Version& version, uint64_t TableMetadata::*field) {
   uint64_t largest = 0;
   for (const auto& level : version.summaries()) {
-    if (!level->numbers.empty())
-      largest = std::max(largest, level->numbers.back());
+    for (const auto& table : level->tables)
+      largest = std::max(largest, table->meta().*field);
   }
   return largest;
 }
 
-SequenceNumber NewestChange(const Version& version) {
-  SequenceNumber newest = 0;
-  for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.level(n))
-      newest = std::max(newest, table->meta().largest_sequence);
-  }
-  return newest;
+// Returns the deepest level with tables in the range; 0 if no level below level
+// 0 has any.
+int DeepestLevel(const Version& version,
+                 const ManualCompaction::Request& range) {
+  int level = kLastLevel;
+  while (level > 0 &&
+         version.Overlapping(level, range.begin, range.end).empty())
+    --level;
+  return level;
+}
+
+// The end of the table decides, because another plan may have merged keys that
+// were not taken yet into a table that begins before them.
+bool WasTaken(const KeyOrder& order, const TableMetadata& table,
+              const TableMetadata& last_taken) {
+  const std::string& end = last_taken.largest.user_key;
+  return last_taken.largest_exclusive
+             ? table.EndsBefore(order, end)
+             : order.CompareUser(table.largest.user_key, end) <= 0;
 }
 
 }  // namespace
 
 void ManualCompaction::Settle(const PlanMaker& maker) {
   const Version& version = maker.version();
-  if (largest_number_ == 0) largest_number_ = LargestNumber(version);
-  while (!done_ && running_ == 0) {
-    if (stopped_) {
-      done_ = true;
-    } else if (!walk_.has_value()) {
+  if (largest_number_ == 0)
+    largest_number_ = LargestOf(version, &TableMetadata::number);
+  while (idle()) {
+    if (!has_begun_) {
       BeginStage(version);
-    } else if (stage_ == Stage::kJoin ? !SmallRun(maker).empty()
-                                      : !Rest(version).empty()) {
-      return;
-    } else {
+    } else if (const MaybePlan plan = Want(maker); !plan.has_value()) {
       EndStage(version);
+    } else if (const auto corrupt = maker.QuarantinedIn(*plan)) {
+      Stop(absl::DataLossError(
+          absl::StrCat("table ", *corrupt, " in the range is corrupt")));
+    } else {
+      return;
     }
   }
 }
@@ -53,7 +66,7 @@ void ManualCompaction::Settle(const PlanMaker& maker) {
 // Begins the stage of level_ or a later one. If there is none, the request is
 // done.
 void ManualCompaction::BeginStage(const Version& version) {
-  const int deepest = DeepestLevel(version);
+  const int deepest = DeepestLevel(version, request_);
   if (stage_ == Stage::kDown && level_ != 0 && level_ >= deepest) {
     stage_ = Stage::kRewrite;
   }
@@ -62,59 +75,37 @@ void ManualCompaction::BeginStage(const Version& version) {
     done_ = deepest == 0;
     if (done_) return;
   }
-  walk_ = Walk();
-  if (level_ == 0) old_through_ = NewestChange(version);
+  if (level_ == 0)
+    old_through_ = LargestOf(version, &TableMetadata::largest_sequence);
   const Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
-  if (tables.empty()) {
-    walk_->all_taken = true;
-  } else {
-    walk_->end = tables.back()->meta().largest.user_key;
-  }
+  if (!tables.empty()) end_ = tables.back()->meta().largest.user_key;
+  last_taken_.reset();
+  has_begun_ = true;
 }
 
 void ManualCompaction::EndStage(const Version& version) {
-  walk_.reset();
-  switch (stage_) {
-    case Stage::kDown:
-      ++level_;
-      break;
-    case Stage::kRewrite:
-      // A table that was moved further down meanwhile has not been rewritten.
-      // And tombstones have stayed if a deeper table now overlaps them.
-      if (DeepestLevel(version) <= level_) {
-        stage_ = Stage::kJoin;
-      } else if (std::ranges::any_of(
-                     version.Overlapping(level_, request_.begin, request_.end),
-                     [](const auto& table) {
-                       return table->meta().Hides() > 0;
-                     })) {
-        stage_ = Stage::kDown;
-      }
-      break;
-    case Stage::kJoin:
-      done_ = true;
-      break;
-    case Stage::kOnly:
-      done_ = ++level_ == Version::kLevels;
-      break;
+  has_begun_ = false;
+  end_.reset();
+  const auto hides = [](const auto& table) {
+    return table->meta().Hides() > 0;
+  };
+  if (stage_ != Stage::kRewrite) {
+    done_ = stage_ == Stage::kJoin || ++level_ == Version::kLevels;
+  } else if (DeepestLevel(version, request_) <= level_) {
+    stage_ = Stage::kJoin;
+  } else if (std::ranges::any_of(
+                 version.Overlapping(level_, request_.begin, request_.end),
+                 hides)) {
+    // These tombstones have stayed, because a deeper table now overlaps them.
+    // Without any, the stage is repeated for the tables that were moved down.
+    stage_ = Stage::kDown;
   }
-}
-
-// Returns the deepest level with tables in the range; 0 if no level below level
-// 0 has any.
-int ManualCompaction::DeepestLevel(const Version& version) const {
-  int level = Version::kLevels - 1;
-  while (level > 0 &&
-         version.Overlapping(level, request_.begin, request_.end).empty()) {
-    --level;
-  }
-  return level;
 }
 
 // Returns the tables of the stage that were not taken yet.
 Version::Level ManualCompaction::Rest(const Version& version) const {
-  if (walk_->all_taken) return {};
+  if (!end_.has_value()) return {};
   Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
   if (level_ == 0) {
@@ -135,22 +126,12 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
   const KeyOrder& order = version.order();
   std::erase_if(tables, [&](const auto& table) {
     const TableMetadata& meta = table->meta();
-    return WasTaken(order, meta) ||
-           order.CompareUser(meta.smallest.user_key, walk_->end) > 0 ||
+    return (last_taken_.has_value() && WasTaken(order, meta, *last_taken_)) ||
+           order.CompareUser(meta.smallest.user_key, *end_) > 0 ||
            (stage_ == Stage::kRewrite && !NeedsRewrite(version, meta)) ||
            (stage_ == Stage::kOnly && !request_.only(meta));
   });
   return tables;
-}
-
-// The end of the table decides, because another plan may have merged keys that
-// were not taken yet into a table that begins before them.
-bool ManualCompaction::WasTaken(const KeyOrder& order,
-                                const TableMetadata& table) const {
-  if (!walk_->after.has_value()) return false;
-  return walk_->after_exclusive
-             ? table.EndsBefore(order, *walk_->after)
-             : order.CompareUser(table.largest.user_key, *walk_->after) <= 0;
 }
 
 bool ManualCompaction::NeedsRewrite(const Version& version,
@@ -172,93 +153,65 @@ bool ManualCompaction::NeedsRewrite(const Version& version,
           !version.OverlapsBelow(level_ + 1, SpanOf(table)));
 }
 
-// Returns the first neighbours that should be one table, among the tables of
-// the stage that were not taken yet.
-Version::Level ManualCompaction::SmallRun(const PlanMaker& maker) const {
-  const Version& version = maker.version();
-  const Version::Level rest = Rest(version);
-  if (rest.empty()) return {};
-  // These tables are neighbours in their level, because the stage includes all
-  // tables between its ends.
-  const Version::Level& all = version.level(level_);
-  const auto offset =
-      static_cast<size_t>(std::ranges::find(all, rest[0]) - all.begin());
-  for (size_t first = 0; first < rest.size();) {
-    const size_t end = std::min(
-        maker.EndOfSmallRun(level_, offset + first) - offset, rest.size());
-    if (end > first + 1) {
-      return {rest.begin() + static_cast<ptrdiff_t>(first),
-              rest.begin() + static_cast<ptrdiff_t>(end)};
-    }
-    ++first;
-  }
-  return {};
-}
-
 MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
-  if (done_ || stopped_ || !walk_.has_value()) return std::nullopt;
-  Version::Level rest =
-      stage_ == Stage::kJoin ? SmallRun(maker) : Rest(maker.version());
+  if (!status_.ok()) return std::nullopt;
+  const Version::Level rest = Rest(maker.version());
+  if (stage_ == Stage::kJoin) {
+    // These tables are neighbours, because the stage leaves none out.
+    for (Version::Tables from = rest; !from.empty(); from = from.subspan(1)) {
+      const Version::Tables run = maker.SmallRun(level_, from);
+      if (run.size() < 2) continue;
+      return maker.Stay(Reason::kSmallTables, level_, {run.begin(), run.end()});
+    }
+    return std::nullopt;
+  }
   if (rest.empty()) return std::nullopt;
   CompactionPlan plan;
   if (level_ == 0) {
-    plan = maker.Down(Reason::kManual, 0, std::move(rest));
-  } else if (stage_ == Stage::kJoin) {
-    plan = maker.Stay(Reason::kSmallTables, level_, std::move(rest));
-  } else if (stage_ == Stage::kDown) {
-    plan = ChunkDown(maker, std::move(rest));
+    plan = maker.Down(Reason::kManual, 0, rest);
+  } else if (stage_ != Stage::kDown) {
+    plan = maker.Stay(Reason::kManual, level_, FirstChunk(maker, rest));
+  } else if (plan = maker.Down(Reason::kManual, level_, {rest[0]});
+             plan.moves()) {
+    maker.WidenMove(plan, TotalWeight(rest));
   } else {
-    plan = maker.Stay(Reason::kManual, level_, ChunkToRewrite(maker, rest));
+    plan = maker.Down(Reason::kManual, level_, FirstChunk(maker, rest));
   }
   plan.emptied_blob_files = request_.emptied_blob_files;
   return plan;
 }
 
-CompactionPlan ManualCompaction::ChunkDown(const PlanMaker& maker,
-                                           Version::Level rest) const {
-  CompactionPlan plan = maker.Down(Reason::kManual, level_, {rest[0]});
-  if (plan.moves()) {
-    maker.WidenMove(plan, TotalWeight(rest));
-    return plan;
-  }
-  for (size_t count = 2; count <= rest.size(); ++count) {
-    CompactionPlan wider = maker.Down(
-        Reason::kManual, level_,
-        {rest.begin(), rest.begin() + static_cast<ptrdiff_t>(count)});
-    if (wider.input_bytes() > maker.MaxExpandedBytes()) break;
-    plan = std::move(wider);
-  }
-  return plan;
-}
-
-// Returns the first tables of `rest` that are neighbours in their level, up to
-// MaxExpandedBytes.
-Version::Level ManualCompaction::ChunkToRewrite(
-    const PlanMaker& maker, const Version::Level& rest) const {
-  const Version::Level& tables = maker.version().level(level_);
-  auto at = std::ranges::find(tables, rest[0]);
-  LISSOM_DCHECK(at != tables.end());
-  Version::Level chunk = {rest[0]};
-  uint64_t bytes = rest[0]->meta().weight();
-  for (size_t i = 1; i < rest.size() && *++at == rest[i]; ++i) {
-    bytes += rest[i]->meta().weight();
-    if (bytes > maker.MaxExpandedBytes()) break;
-    chunk.push_back(rest[i]);
+// Returns the first tables of `rest` that are neighbours in their level. A plan
+// for more than MaxExpandedBytes would keep other plans from too many tables.
+Version::Level ManualCompaction::FirstChunk(const PlanMaker& maker,
+                                            const Version::Level& rest) const {
+  auto next = std::ranges::find(maker.version().level(level_), rest[0]);
+  Version::Level chunk;
+  uint64_t bytes = 0;
+  for (const TablePtr& table : rest) {
+    bytes += table->meta().weight();
+    const uint64_t below = stage_ != Stage::kDown
+                               ? 0
+                               : BytesWithin(maker.version(), level_ + 1,
+                                             rest[0]->meta().smallest.user_key,
+                                             table->meta().largest.user_key);
+    if (table != *next++ ||
+        (!chunk.empty() && bytes + below > maker.MaxExpandedBytes()))
+      break;
+    chunk.push_back(table);
   }
   return chunk;
 }
 
 void ManualCompaction::NoteStarted(const CompactionPlan& plan) {
-  if (level_ == 0) {
-    const Version::Level rest = Rest(*plan.version);
-    walk_->all_taken =
-        stage_ == Stage::kDown &&
-        std::ranges::all_of(rest, [&plan](const auto& table) {
-          return std::ranges::find(plan.inputs, table) != plan.inputs.end();
-        });
-  } else {
-    walk_->after = plan.inputs.back()->meta().largest.user_key;
-    walk_->after_exclusive = plan.inputs.back()->meta().largest_exclusive;
+  const auto is_input = [&plan](const auto& table) {
+    return std::ranges::find(plan.inputs, table) != plan.inputs.end();
+  };
+  if (level_ > 0) {
+    last_taken_ = TableMetadata(plan.inputs.back()->meta());
+  } else if (stage_ == Stage::kDown &&
+             std::ranges::all_of(Rest(*plan.version), is_input)) {
+    end_.reset();
   }
   ++running_;
 }
@@ -267,17 +220,18 @@ void ManualCompaction::NoteEnded(const absl::Status& status) {
   --running_;
   if (KindOf(status) == ErrorKind::kNoSpace) {
     // The stage begins again with the tables that are still there.
-    walk_.reset();
+    has_begun_ = false;
+    end_.reset();
   } else if (!status.ok()) {
     Stop(status);
   }
+  done_ = !status_.ok() && running_ == 0;
 }
 
 void ManualCompaction::Stop(absl::Status status) {
   cancelled_->store(true, std::memory_order_relaxed);
-  if (!stopped_ && !done_) status_ = std::move(status);
-  stopped_ = true;
-  if (running_ == 0) done_ = true;
+  if (status_.ok() && !done_) status_ = std::move(status);
+  done_ = running_ == 0;
 }
 
 }  // namespace lissom

@@ -92,11 +92,10 @@ class ManualCompaction {
   }
   // True if level 0 has tables that the request has yet to take.
   bool needs_level0() const {
-    return stage_ == Stage::kDown && level_ == 0 && walk_.has_value() &&
-           !walk_->all_taken;
+    return stage_ == Stage::kDown && level_ == 0 && end_.has_value();
   }
   // Advances to the stage that has work in the maker's version. If there is
-  // none, the request is done.
+  // none, or if it needs a table in quarantine, the request is done.
   void Settle(const PlanMaker& maker);
   // True if the request is not done and none of its plans is running. Then
   // either Want returns a plan, or Settle must be called.
@@ -116,29 +115,14 @@ class ManualCompaction {
   }
 
  private:
-  // The progress of a stage.
-  struct Walk {
-    // Tables that begin after this key do not belong to the stage.
-    std::string end;
-    // The keys before this one were already taken. So was the key itself,
-    // unless `after_exclusive` is set.
-    std::optional<std::string> after;
-    bool after_exclusive = false;
-    bool all_taken = false;  // True if no table is left.
-  };
-
   enum class Stage { kDown, kRewrite, kJoin, kOnly };
 
   void BeginStage(const Version& version);
   void EndStage(const Version& version);
   Version::Level Rest(const Version& version) const;
-  bool WasTaken(const KeyOrder& order, const TableMetadata& table) const;
   bool NeedsRewrite(const Version& version, const TableMetadata& table) const;
-  Version::Level SmallRun(const PlanMaker& maker) const;
-  int DeepestLevel(const Version& version) const;
-  CompactionPlan ChunkDown(const PlanMaker& maker, Version::Level rest) const;
-  Version::Level ChunkToRewrite(const PlanMaker& maker,
-                                const Version::Level& rest) const;
+  Version::Level FirstChunk(const PlanMaker& maker,
+                            const Version::Level& rest) const;
 
   const Request request_;
   const uint64_t after_plan_;
@@ -146,16 +130,19 @@ class ManualCompaction {
       std::make_shared<std::atomic<bool>>(false);
 
   Stage stage_;
-  int level_ = 0;             // Level of the stage.
-  std::optional<Walk> walk_;  // None: the stage has not begun.
+  int level_ = 0;           // Level of the stage.
+  bool has_begun_ = false;  // The stage.
+  // Tables that begin after this key do not belong to the stage. nullopt: it
+  // has no table left to take.
+  std::optional<std::string> end_;
+  std::optional<TableMetadata> last_taken_;  // By the stage, below level 0.
   // The largest number of a table when the request came; 0 until it is known.
   uint64_t largest_number_ = 0;
   // The newest change in any table when the stage of level 0 began.
   std::optional<SequenceNumber> old_through_;
   int running_ = 0;  // Running plans.
-  bool stopped_ = false;
   bool done_ = false;
-  absl::Status status_;
+  absl::Status status_;  // Not OK: the request was stopped.
 };
 
 }  // namespace lissom

@@ -1,9 +1,7 @@
 #include "db/compaction/part_runner.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "util/guarded.h"
 #include "util/threads/mutex.h"
@@ -20,12 +18,12 @@ using Run =
 class PartList {
  public:
   // `run` must live until Wait has returned.
-  PartList(size_t count, Run run) : run_(run), statuses_(count) {}
+  PartList(size_t count, Run run) : count_(count), run_(run) {}
 
   // Runs parts until none is left to begin.
   void Work() {
     MutexLock lock(mu_);
-    while (next_ < statuses_.size()) {
+    while (next_ < count_) {
       const size_t part = next_++;
       ++running_;
       absl::Status status;
@@ -34,11 +32,13 @@ class PartList {
         status = Guarded([&] { return run_(part, stop_); });
       }
       --running_;
-      if (!status.ok()) {
-        next_ = statuses_.size();
+      // A cancelled part may only be the result of another one's failure.
+      if (!status.ok() && (failure_.ok() || (absl::IsCancelled(failure_) &&
+                                             !absl::IsCancelled(status)))) {
+        failure_ = std::move(status);
+        next_ = count_;
         stop_.store(true, std::memory_order_relaxed);
       }
-      statuses_[part] = std::move(status);
       ended_.SignalAll();
     }
   }
@@ -53,26 +53,20 @@ class PartList {
       const ThreadPool::Absence absence(TaskQueues::kPaused);
       while (running_ > 0) ended_.Wait(mu_);
     }
-    // Find a part that failed by itself. The others were only cancelled because
-    // of it.
-    auto failed = std::ranges::find_if(statuses_, [](const auto& status) {
-      return !status.ok() && !absl::IsCancelled(status);
-    });
-    if (failed == statuses_.end())
-      failed = std::ranges::find_if_not(statuses_, &absl::Status::ok);
     // The status is moved out, because a late task may be the one that destroys
     // the list.
-    return failed == statuses_.end() ? absl::OkStatus() : std::move(*failed);
+    return std::move(failure_);
   }
 
  private:
+  const size_t count_;
   const Run run_;
   std::atomic<bool> stop_{false};
   Mutex mu_;
   CondVar ended_;  // A part has ended.
   size_t next_ ABSL_GUARDED_BY(mu_) = 0;
   size_t running_ ABSL_GUARDED_BY(mu_) = 0;
-  std::vector<absl::Status> statuses_ ABSL_GUARDED_BY(mu_);
+  absl::Status failure_ ABSL_GUARDED_BY(mu_);
 };
 
 }  // namespace

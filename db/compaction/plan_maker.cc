@@ -13,26 +13,7 @@ namespace {
 
 static_assert(2 * kMaxMergedRangeBytes <= kMaxTableRangeBytes);
 
-bool Meet(const KeyOrder& order, const KeySpan& range,
-          const Claims::Output& output) {
-  return order.CompareUser(range.begin, output.end) <
-             (output.end_exclusive ? 0 : 1) &&
-         order.CompareUser(output.begin, range.end) <
-             (range.end_exclusive ? 0 : 1);
-}
-
 bool IsPartial(const TablePtr& table) { return table->meta().is_partial(); }
-
-// Returns the keys that the plan may write: the range of all its tables.
-KeySpan WrittenRange(const KeyOrder& order, const CompactionPlan& plan) {
-  KeySpan range = plan.span();
-  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
-    for (const auto& table : shortcut.tables) {
-      Extend(order, table->meta(), &range);
-    }
-  }
-  return range;
-}
 
 // Returns the deepest level into which the plan writes.
 int DeepestOutput(const CompactionPlan& plan) {
@@ -63,10 +44,9 @@ uint64_t BytesWithin(const Version& version, int level, std::string_view begin,
                         : sums[after - 1] - (first == 0 ? 0 : sums[first - 1]);
 }
 
-bool SharesKeys(const KeyOrder& order, const TableMetadata& a,
-                const TableMetadata& b) {
-  return !a.EndsBefore(order, b.smallest.user_key) &&
-         !b.EndsBefore(order, a.smallest.user_key);
+bool SharesKeys(const KeyOrder& order, const KeySpan& a, const KeySpan& b) {
+  return order.CompareUser(a.begin, b.end) < (b.end_exclusive ? 0 : 1) &&
+         order.CompareUser(b.begin, a.end) < (a.end_exclusive ? 0 : 1);
 }
 
 uint64_t TotalBytes(const Version::Level& tables) {
@@ -87,17 +67,12 @@ uint64_t TotalWeight(const Version::Level& tables) {
   return weight;
 }
 
-void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
+void Claims::Add(const CompactionPlan& plan) {
   measures |= plan.measures();
   if (plan.measures()) return;
   for (const auto& table : plan.tables()) tables.insert(table->meta().number);
   if (!plan.stays_in_level() || plan.removes()) {
     for (const auto& table : plan.inputs) leaving.insert(table->meta().number);
-  }
-  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
-    for (const auto& table : shortcut.tables) {
-      tables.insert(table->meta().number);
-    }
   }
   if (plan.removes()) return;
   if (plan.output_level == 0) {
@@ -105,7 +80,7 @@ void Claims::Add(const KeyOrder& order, const CompactionPlan& plan) {
     return;
   }
   if (plan.start_level == 0) level0_down = true;
-  const KeySpan range = WrittenRange(order, plan);
+  const KeySpan range = plan.span();
   for (int n = plan.output_level; n <= DeepestOutput(plan); ++n) {
     outputs.push_back({.level = n,
                        .begin = std::string(range.begin),
@@ -235,32 +210,27 @@ Version::Tables PlanMaker::MergeableOfLevel0() const {
   return {tables.begin(), std::ranges::find_if(tables, IsPartial)};
 }
 
-size_t PlanMaker::EndOfSmallRun(int level, size_t first,
-                                uint64_t max_target) const {
-  const uint64_t limit =
-      std::min<uint64_t>(options_.target_file_size_base, max_target) /
-      kSmallPartOfTarget;
-  const Version::Level& tables = version_->level(level);
-  uint64_t bytes = tables[first]->meta().weight();
+Version::Tables PlanMaker::SmallRun(int level, Version::Tables tables,
+                                    uint64_t max_target) const {
+  const uint64_t target = options_.target_file_size_base;
+  uint64_t bytes = 0;
   // The tails do not count: they may be large without many range deletes. If
   // the result is divided because of them, its tables have these bytes.
-  uint64_t range_bytes = tables[first]->meta().range_delete_bytes;
-  if (bytes > limit) return first;
-  // A table must not overlap too much of the next level.
-  const auto spans_little = [&](const TableMetadata& last) {
-    return level == kLastLevel ||
-           BytesWithin(*version_, level + 1,
-                       tables[first]->meta().smallest.user_key,
-                       last.largest.user_key) <=
-               MaxGrandparentBytes(options_.target_file_size_base);
-  };
-  size_t end = first;
-  while (spans_little(tables[end]->meta()) && ++end < tables.size()) {
-    bytes += tables[end]->meta().weight();
-    range_bytes += tables[end]->meta().range_delete_bytes;
-    if (bytes > limit || range_bytes >= kMaxMergedRangeBytes) break;
+  uint64_t range_bytes = 0;
+  for (size_t i = 0; i < tables.size(); ++i) {
+    const TableMetadata& last = tables[i]->meta();
+    bytes += last.weight();
+    range_bytes += last.range_delete_bytes;
+    // The result must not overlap too much of the next level either.
+    if (bytes > std::min(target, max_target) / kSmallPartOfTarget ||
+        range_bytes >= kMaxMergedRangeBytes ||
+        (level < kLastLevel &&
+         BytesWithin(*version_, level + 1, tables[0]->meta().smallest.user_key,
+                     last.largest.user_key) > MaxGrandparentBytes(target))) {
+      return tables.first(i);
+    }
   }
-  return end;
+  return tables;
 }
 
 bool PlanMaker::IsFree(const TableFile& table) const {
@@ -273,14 +243,14 @@ bool PlanMaker::IsFree(const CompactionPlan& plan) const {
   if (!std::ranges::all_of(plan.tables(), is_free)) return false;
   if (plan.output_level == 0) return !claims_.level0_merge;
   if (plan.start_level == 0 && claims_.level0_down) return false;
-  const KeyOrder& order = version_->order();
-  const KeySpan range = WrittenRange(order, plan);
-  return std::none_of(claims_.outputs.begin(), claims_.outputs.end(),
-                      [&](const Claims::Output& output) {
-                        return output.level >= plan.output_level &&
-                               output.level <= DeepestOutput(plan) &&
-                               Meet(order, range, output);
-                      });
+  const KeySpan range = plan.span();
+  return std::ranges::none_of(
+      claims_.outputs, [&](const Claims::Output& other) {
+        return other.level >= plan.output_level &&
+               other.level <= DeepestOutput(plan) &&
+               SharesKeys(version_->order(), range,
+                          {other.begin, other.end, other.end_exclusive});
+      });
 }
 
 MaybePlan PlanMaker::IfFree(CompactionPlan plan) const {
@@ -289,7 +259,7 @@ MaybePlan PlanMaker::IfFree(CompactionPlan plan) const {
 }
 
 void PlanMaker::Reserve(const CompactionPlan& plan) {
-  claims_.Add(version_->order(), plan);
+  claims_.Add(plan);
   if (plan.start_level == 0) claims_.level0_merge = true;
 }
 

@@ -24,7 +24,6 @@
 
 #include "db/compaction/compaction.h"
 #include "db/compaction/level_targets.h"
-#include "db/compaction/patience.h"
 #include "db/version/version.h"
 #include "lissom/options.h"
 
@@ -39,9 +38,8 @@ Version::Level Within(const Version& version, int level,
 // Returns the bytes of the tables of a level below 0 that overlap [begin, end].
 uint64_t BytesWithin(const Version& version, int level, std::string_view begin,
                      std::string_view end);
-// Do the ranges of the two tables overlap?
-bool SharesKeys(const KeyOrder& order, const TableMetadata& a,
-                const TableMetadata& b);
+// Do the two ranges overlap?
+bool SharesKeys(const KeyOrder& order, const KeySpan& a, const KeySpan& b);
 
 uint64_t TotalBytes(const Version::Level& tables);
 uint64_t TotalEntries(const Version::Level& tables);
@@ -91,7 +89,7 @@ struct Claims {
   SequenceNumber mergeable_through = kMaxSequence;
 
   // Adds what `plan` claims.
-  void Add(const KeyOrder& order, const CompactionPlan& plan);
+  void Add(const CompactionPlan& plan);
 };
 
 class PlanMaker {
@@ -130,13 +128,12 @@ class PlanMaker {
   // Returns the tables that a merge within level 0 may choose from.
   Version::Tables MergeableOfLevel0() const;
 
-  // Finds neighbours in `level`, from its table `first` on, that together are
-  // much smaller than one table should be. Returns the index after the last of
-  // them, or `first` if that table itself is not small. A plan of Stay with
+  // Returns the first of `tables`, which are neighbours in `level`, that
+  // together are much smaller than one table should be. A plan of Stay with
   // Reason::kSmallTables merges them into one table.
   static constexpr uint64_t kSmallPartOfTarget = 4;
-  size_t EndOfSmallRun(int level, size_t first,
-                       uint64_t max_target = UINT64_MAX) const;
+  Version::Tables SmallRun(int level, Version::Tables tables,
+                           uint64_t max_target = UINT64_MAX) const;
 
   // May the plan run at the same time as the running plans?
   bool IsFree(const CompactionPlan& plan) const;

@@ -3,10 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "db/compaction/blob_picker.h"
 #include "db/compaction/dead_tables.h"
-#include "db/compaction/front_deletes.h"
-#include "db/compaction/steps.h"
 
 namespace lissom {
 namespace {
@@ -51,7 +48,6 @@ constexpr struct {
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
     {CompactCheapLevel, kDueRules, NoLevelWaits},
     {ReclaimGarbage, kDueRules, NoLevelWaits},
-    {FinishPartialTables, kOtherRules, NoLevelWaits},
     {MergeSmallTables, kDueRules, NoLevelWaits},
     {CollectBlobGarbage, kOtherRules},
     {MergeStuckLevel0, kOtherRules},

@@ -47,7 +47,7 @@ struct CompactionConditions {
   uint64_t running_budget = 0;
   // SnapshotList::ExpiredForAll. 0: unknown; then expired values stay.
   ExpiryTime expired_by = 0;
-  // May a plan have shortcuts (shortcuts.h)? It then takes longer, and runs in
+  // May a plan have shortcuts (shortcuts.cc)? It then takes longer, and runs in
   // one thread.
   bool allows_shortcuts = false;
   SequenceNumber newest_snapshot = kMaxSequence;  // 0: there is none.
@@ -88,7 +88,7 @@ struct PlanSearch : PlanMaker {
   // Is it overdue although no plan runs? Then the disk has no space for its
   // compaction, or a damaged table blocks it.
   bool Level0IsStuck() const { return running == 0 && Level0IsOverdue(); }
-  // Does the table wait at the front of a journal (front_deletes.h)?
+  // Does the table wait at the front of a journal (dead_tables.h)?
   bool Waits(const TablePtr& table) const;
   // A merge within level 0 writes at most this much: the disk must have space
   // to compact its table later.
@@ -166,6 +166,46 @@ void LimitSmallTables(const PlanSearch& search, CompactionPlan& plan);
 // fall.
 size_t SnapshotsBefore(SequenceNumber sequence,
                        std::span<const SequenceNumber> snapshots);
+
+// Adds shortcuts (shortcuts.cc) if they will probably save work, and raises the
+// budget by their tables. The plan stays free, and its budget stays within
+// `target_budget`. Cost: it sorts the tables that the plan overlaps in two
+// levels. Requires: the plan is free, and has not begun.
+void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
+                  CompactionPlan& plan);
+
+// --- blob_picker.cc frees the dead bytes of blob files ---
+
+// Returns a plan that is free and fits, if one is due. Files in quarantine are
+// left alone. Cost: constant if none is due; otherwise it looks at all blob
+// files and their uses.
+MaybePlan CollectBlobGarbage(const PlanSearch& search);
+
+// Have the dead bytes grown so far that their plans should come before those
+// that are due by size? Otherwise steady writes would leave them no turn.
+bool IsBlobGarbageUrgent(const PlanSearch& search);
+
+// Lets a plan that fits move values so that its tables refer to at most
+// kMaxBlobFilesOfTable files, and adds these to its budget. It does so only if
+// its tables have that many, and the disk has ample space: a longer list costs
+// only memory.
+void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);
+
+// --- skipped_range.cc compacts what reads lose time on ---
+
+// Returns the time of the plan if it merges `tables` (merge_cost.h).
+uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
+                    const Version::Level& tables);
+
+// Returns a free plan that removes tombstones of the table, if skipping them
+// has taken at least `min_score` times as long as the plan. It is a division if
+// that is much cheaper.
+MaybePlan PlanForTombstones(const PlanSearch& search, int level,
+                            const TablePtr& table, double min_score);
+
+// Tells the tables that a successful plan has left in `after` what reads have
+// lost on their predecessors, and where.
+void HandLostTimeOn(const CompactionPlan& plan, const Version& after);
 
 }  // namespace lissom
 

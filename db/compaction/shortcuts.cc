@@ -1,10 +1,30 @@
-#include "db/compaction/shortcuts.h"
-
+// Shortcuts let a compaction of level 0 write some ranges of keys directly into
+// the level below the base level. The functions here do no I/O.
+//
+// Usually level 0 makes the base level too large, so that some of the new
+// tables are merged into the next level at once. A shortcut does not write
+// these tables. The plan runs in steps (steps.h), and the step of a
+// shortcut merges three levels:
+//
+//   L0    [a-----------------z]
+//   L5    [a-f]   [g-m]   [n-z]     [g-m] is large for what it overlaps
+//   L6    [a-f]   [g-m]   [n-z]
+//
+//   step 1   L0[..g)  + L5[a-f]            ->  L5
+//   step 2   L0[g..n) + L5[g-m] + L6[g-m]  ->  L6
+//   step 3   L0[n..)  + L5[n-z]            ->  L5
+//
+// No table of the two lower levels extends across an end of a shortcut. The
+// ranges are those that the leveled policy would compact next: the ones with
+// the most bytes in the base level for each byte below. There are as many as
+// will probably keep the base level at its target.
 #include <algorithm>
 #include <cstddef>
 #include <string_view>
 #include <utility>
 #include <vector>
+
+#include "db/compaction/rules.h"
 
 namespace lissom {
 namespace {
@@ -13,10 +33,9 @@ namespace {
 // level or of the next level. It ends where the next segment begins.
 struct Segment {
   std::string_view begin;
-  size_t first_lower = 0;    // Its tables of the next level, as indexes of the
-  size_t end_lower = 0;      // plan's grandparents.
-  uint64_t upper_bytes = 0;  // In the base level.
-  uint64_t lower_bytes = 0;  // In the next level.
+  Version::Level lower = {};  // Its tables of the next level.
+  uint64_t upper_bytes = 0;   // In the base level.
+  uint64_t lower_bytes = 0;   // In the next level.
   bool is_usable = true;
   bool is_chosen = false;
 };
@@ -38,15 +57,15 @@ std::vector<Segment> SegmentsOf(const PlanMaker& maker,
     const TableMetadata& meta = table.meta();
     if (furthest == nullptr ||
         furthest->EndsBefore(order, meta.smallest.user_key)) {
-      segments.push_back({.begin = meta.smallest.user_key, .first_lower = l});
+      segments.push_back({.begin = meta.smallest.user_key});
       furthest = &meta;
     } else if (!meta.EndsBefore(order, furthest->largest.user_key)) {
       furthest = &meta;
     }
     Segment& segment = segments.back();
+    if (!is_upper) segment.lower.push_back(lower[l]);
     ++(is_upper ? u : l);
     (is_upper ? segment.upper_bytes : segment.lower_bytes) += meta.size;
-    segment.end_lower = l;
     if (!maker.IsFree(table)) segment.is_usable = false;
   }
   return segments;
@@ -123,7 +142,7 @@ void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
   // old tables of a step stay on the disk until it ends.
   constexpr uint64_t kMaxTargetsInStep = 4;
   // The plan must not keep tables as grandparents that a step has replaced.
-  const Version::Level lower = std::exchange(plan.grandparents, {});
+  plan.grandparents.clear();
   for (size_t i = 0; i < segments.size(); ++i) {
     const Segment& segment = segments[i];
     if (segment.is_chosen) {
@@ -141,9 +160,7 @@ void TakeChosen(const std::vector<Segment>& segments, uint64_t target_bytes,
     }
     Version::Level& tables =
         segment.is_chosen ? plan.shortcuts.back().tables : plan.grandparents;
-    for (size_t l = segment.first_lower; l < segment.end_lower; ++l) {
-      tables.push_back(lower[l]);
-    }
+    tables.insert(tables.end(), segment.lower.begin(), segment.lower.end());
   }
 }
 
@@ -165,29 +182,6 @@ void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
       segments);
   TakeChosen(segments, options.target_file_size_base, wider);
   if (!wider.shortcuts.empty() && maker.IsFree(wider)) plan = std::move(wider);
-}
-
-CompactionPlan StepWithShortcuts(const CompactionPlan& plan) {
-  const CompactionPlan::Shortcut& next = plan.shortcuts.front();
-  const bool is_shortcut = next.begin == plan.begin;
-  const Version& version = *plan.version;
-  CompactionPlan step = plan;
-  step.shortcuts.clear();
-  step.end = is_shortcut ? next.end : next.begin;
-  while (
-      step.end.has_value() && !step.overlapping.empty() &&
-      !step.overlapping.back()->meta().EndsBefore(version.order(), *step.end)) {
-    step.overlapping.pop_back();
-  }
-  if (!is_shortcut) return step;
-  step.passed = step.overlapping.size();
-  step.overlapping.insert(step.overlapping.end(), next.tables.begin(),
-                          next.tables.end());
-  step.grandparents.clear();
-  if (++step.output_level < kLastLevel) {
-    step.grandparents = version.Overlapping(step.output_level + 1, step.span());
-  }
-  return step;
 }
 
 }  // namespace lissom

@@ -1,5 +1,15 @@
-#include "db/compaction/skipped_range.h"
-
+// Reads often skip tombstones in only a small range of a wide table, as when a
+// queue shares its column family with other data. Compacting the whole table
+// would rewrite all that it overlaps, again and again. So two plans compact
+// only that range:
+//
+//   level n     [ a  f  q1 q2 q3  x ]  ->  [ a  f ][ q1 q2 q3 ][ x ]
+//   next level  [ a..p ][ q1 ][ r..z ]                  |
+//                                          [ a..p ][    q3    ][ r..z ]
+//
+// The first *divides* the table in its level, where the tables of the next
+// level around the range end and begin. The middle part inherits the time that
+// reads have lost, so the second plan takes it down. Nothing here does I/O.
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -7,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "db/compaction/rules.h"
 #include "db/output/table_output.h"
 #include "util/excess.h"
 

@@ -9,7 +9,6 @@
 
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/rules.h"
-#include "db/compaction/skipped_range.h"
 
 namespace lissom {
 namespace {
@@ -145,6 +144,9 @@ struct GarbageSearch {
       const LevelSummary& level = version.summary(n);
       const bool is_cheap = takes_overwrites && n < kLastLevel;
       for (const auto& table : level.with_removable) Judge(n, table);
+      // Their files have dead bytes, even if their level is no longer due.
+      for (const auto& table : level.partial)
+        found.push_back({n, table, Reason::kLevelSize, Garbage::kOptional});
       if (!HasCome(OldFrom(options, n, level.oldest)) && !is_cheap) continue;
       for (const auto& table : level.tables) {
         if (is_cheap)

@@ -4,8 +4,8 @@
 #include <set>
 #include <utility>
 
-#include "db/compaction/rules.h"
-#include "db/compaction/shortcuts.h"
+#include "db/compaction/fit_plan.h"
+#include "db/compaction/plan_maker.h"
 #include "util/excess.h"
 
 namespace lissom {
@@ -32,15 +32,30 @@ Version::Level SameTablesIn(Version::Level level,
 }  // namespace
 
 CompactionPlan FirstStep(const CompactionPlan& plan) {
-  if (!plan.shortcuts.empty()) return StepWithShortcuts(plan);
   CompactionPlan step = plan;
-  uint64_t bytes = BytesNeeded(plan);
-  while (bytes > plan.budget && step.overlapping.size() > 1) {
-    const TableMetadata& last = step.overlapping.back()->meta();
-    bytes -= last.size;
-    step.end = last.smallest.user_key;
-    step.overlapping.pop_back();
+  step.shortcuts.clear();
+  Version::Level& lower = step.overlapping;
+  if (plan.shortcuts.empty()) {
+    for (uint64_t bytes = BytesNeeded(plan);
+         bytes > plan.budget && lower.size() > 1; lower.pop_back()) {
+      bytes -= lower.back()->meta().size;
+      step.end = lower.back()->meta().smallest.user_key;
+    }
+    return step;
   }
+  const Version& version = *plan.version;
+  const CompactionPlan::Shortcut& next = plan.shortcuts.front();
+  const bool is_shortcut = next.begin == plan.begin;
+  step.end = is_shortcut ? next.end : next.begin;
+  while (step.end.has_value() && !lower.empty() &&
+         !lower.back()->meta().EndsBefore(version.order(), *step.end))
+    lower.pop_back();
+  if (!is_shortcut) return step;
+  step.passed = lower.size();
+  lower.insert(lower.end(), next.tables.begin(), next.tables.end());
+  step.grandparents.clear();
+  if (++step.output_level < kLastLevel)
+    step.grandparents = version.Overlapping(step.output_level + 1, step.span());
   return step;
 }
 
@@ -76,19 +91,6 @@ void DropStep(CompactionPlan& plan, std::string end,
     plan.budget = Excess(plan.budget + dead_before, dead);
   plan.begin = std::move(end);
   plan.version = std::move(version);
-}
-
-// The upper tables come first, because their plan includes the lower ones.
-MaybePlan FinishPartialTables(const PlanSearch& search) {
-  for (int n = 0; n <= kLastLevel; ++n) {
-    for (const TablePtr& table : search.version().summary(n).partial) {
-      MaybePlan plan =
-          search.ForTable(CompactionPlan::Reason::kLevelSize, n, table);
-      if (plan.has_value()) plan = FitPlan(*plan, search.space);
-      if (plan.has_value()) return plan;
-    }
-  }
-  return std::nullopt;
 }
 
 }  // namespace lissom

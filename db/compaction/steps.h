@@ -10,7 +10,7 @@
 //
 // A step ends
 // - after about four tables, so that a crash loses little work;
-// - at the current key, if level 0 needs the thread (compaction_run.h), or if
+// - at the current key, if level 0 needs the thread (compaction_run.cc), or if
 //   the compaction is cancelled, as by Close;
 // - at a key that FirstStep has chosen, for the disk space or for a shortcut.
 #ifndef LISSOM_DB_COMPACTION_STEPS_H_
@@ -26,8 +26,6 @@
 
 namespace lissom {
 
-struct PlanSearch;
-
 #ifdef LISSOM_CHECKS
 // For random tests: level 0 goes down in several tables, each table is a step,
 // and automatic plans end after one.
@@ -36,8 +34,9 @@ inline std::atomic<bool> compactions_are_interrupted{false};
 inline constexpr bool compactions_are_interrupted = false;
 #endif
 
-// Returns the plan for the keys that the next step may merge at most. It has as
-// many tables of the output level as the budget allows.
+// Returns the plan for the keys that the next step may merge at most. That is
+// the first shortcut, or the keys before it, or else as many tables of the
+// output level as the budget allows.
 CompactionPlan FirstStep(const CompactionPlan& plan);
 
 // Returns CompactionInput::step_bytes for this step.
@@ -48,10 +47,6 @@ uint64_t StepBytes(const CompactionPlan& step,
 // may be no input. `version` has the edit of the step.
 void DropStep(CompactionPlan& plan, std::string end,
               std::shared_ptr<const Version> version);
-
-// The rule that continues an interrupted compaction, because the files of its
-// partial tables have dead bytes.
-MaybePlan FinishPartialTables(const PlanSearch& search);
 
 }  // namespace lissom
 

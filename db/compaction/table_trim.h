@@ -10,11 +10,8 @@
 // refuses the hole while the file has a second name. So it cannot reach an
 // iterator, a checkpoint, or the manifest from before an edit that has failed.
 //
-// The compaction job writes table 8 as one step (steps.h). TableTrim chooses
-// where that ends, and turns the partial table into table 9.
-//
-// Errors: one with a Deferral means that no trim is possible now.
-// Owns: the link, until Release. Threads: thread-compatible.
+// The compaction job writes table 8 as one step (steps.h). BeginTrim chooses
+// where that ends, and LinkRest turns the partial table into table 9.
 #ifndef LISSOM_DB_COMPACTION_TABLE_TRIM_H_
 #define LISSOM_DB_COMPACTION_TABLE_TRIM_H_
 
@@ -24,37 +21,30 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction.h"
-#include "db/data_files/table_file.h"
 #include "db/output/table_output.h"
+#include "lissom/status.h"
 
 namespace lissom {
 
-class TableTrim {
- public:
-  // Both outlive the trim. Requires: the plan is a trim.
-  TableTrim(const OutputDeps& deps, const CompactionPlan& plan);
-  ~TableTrim();
-  TableTrim(const TableTrim&) = delete;
-  TableTrim& operator=(const TableTrim&) = delete;
+// A trim that is not possible ends with kCancelled, and with one of these
+// kinds. It may be possible as soon as files are removed, or probably never.
+inline constexpr ErrorKind kTrimWaits = ErrorKind::kStalled;
+inline constexpr ErrorKind kNoTrim = ErrorKind::kPermission;
 
-  // Frees what earlier trims have left, and returns the first key that stays.
-  absl::StatusOr<std::string> Begin();
-  // Gives the table of the keys that stay a name of its own, which is durable
-  // then. The tables of the keys before them have `written_bytes`.
-  absl::Status LinkRest(uint64_t written_bytes, TableMetadata& rest);
-  void Release() { link_.clear(); }
-
- private:
-  absl::StatusOr<std::string> ChooseRest(const TableReader& reader);
-
-  const OutputDeps& deps_;
-  const CompactionPlan& plan_;
-  const TableMetadata& table_;
-  const std::string path_;
-  uint64_t offset_ = 0;  // Where the rest begins in the file.
-  uint64_t number_ = 0;  // Of the link.
-  std::string link_;     // Its path. Empty: there is none to remove.
+// The first key that stays, and the offset of its block in the file.
+struct TrimEnd {
+  std::string key;
+  uint64_t offset = 0;
 };
+// Frees what earlier trims have left, and returns where this one ends.
+absl::StatusOr<TrimEnd> BeginTrim(const OutputDeps& deps,
+                                  const CompactionPlan& plan);
+
+// Gives the table of the keys that stay a name of its own, which is durable
+// then. The tables of the keys before them have `written_bytes`.
+absl::Status LinkRest(const OutputDeps& deps, const CompactionPlan& plan,
+                      const TrimEnd& end, uint64_t written_bytes,
+                      TableMetadata& rest);
 
 }  // namespace lissom
 

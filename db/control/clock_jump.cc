@@ -1,7 +1,7 @@
 #include "db/control/clock_jump.h"
 
+#include "db/jobs/db_state.h"
 #include "db/jobs/job_output.h"
-#include "db/jobs/manifest_wait.h"
 #include "db/read/snapshot_list.h"
 #include "db/write/write_throttle.h"
 #include "util/guarded.h"

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "db/jobs/manifest_wait.h"
 #include "db/write/write_throttle.h"
 #include "util/error.h"
 #include "util/guarded.h"

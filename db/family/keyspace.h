@@ -116,7 +116,8 @@ class Keyspace {
   std::optional<StallCause> LimitReached(const Version& version) const
       LISSOM_DB_LOCKED;
   // Returns how many tables level 0 has only because its compaction was
-  // postponed (patience.h). They do not count towards its slowdown trigger.
+  // postponed (level_targets.h). They do not count towards its slowdown
+  // trigger.
   int PostponedTables(const Version& version) const LISSOM_DB_LOCKED;
   // For writes with `low_pri`, the pressure begins at half of the limits.
   Pressure PressureOf(const Version& version,
@@ -194,7 +195,7 @@ class Keyspace {
  private:
   // Makes reads see the memtables and this version.
   void Show(VersionSet::Flushed current) LISSOM_DB_LOCKED;
-  // Notes that all tables of level 0 wait on purpose (patience.h).
+  // Notes that all tables of level 0 wait on purpose (level_targets.h).
   void NotePostponed(const Version& version) LISSOM_DB_LOCKED;
   void TakeCompressionSteps(const Version& version) LISSOM_DB_LOCKED;
 

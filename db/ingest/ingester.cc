@@ -516,8 +516,9 @@ class Ingestion {
       for (const TableMetadata& table : target.part->tables) {
         Extend(target.keyspace->order(), table, &span);
       }
-      LISSOM_RETURN_IF_ERROR(
-          deps_.compactions.CompactRange({}, family, span.begin, span.end));
+      LISSOM_RETURN_IF_ERROR(deps_.compactions.Compact(
+          family,
+          {.begin = std::string(span.begin), .end = std::string(span.end)}));
     }
     return absl::OkStatus();
   }

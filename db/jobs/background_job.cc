@@ -24,8 +24,6 @@ void BackgroundJob::Poke() {
   if (MayStart()) Schedule();
 }
 
-void BackgroundJob::Stop() { stopped_ = true; }
-
 void BackgroundJob::Schedule() {
   executor_.Schedule(priority_, [this] { RunTask(); });
   scheduled_ = true;  // After Schedule, which may throw an exception.

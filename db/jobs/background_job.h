@@ -36,7 +36,7 @@ class BackgroundJob {
   // Schedules a run if there is work, if the limit allows one more, and if none
   // is scheduled yet.
   void Poke() LISSOM_DB_LOCKED;
-  void Stop() LISSOM_DB_LOCKED;  // No further run begins.
+  void Stop() LISSOM_DB_LOCKED { stopped_ = true; }  // No further run begins.
   bool idle() const LISSOM_DB_LOCKED { return !scheduled_ && running_ == 0; }
   int running() const LISSOM_DB_LOCKED { return running_; }
   bool scheduled() const LISSOM_DB_LOCKED { return scheduled_; }

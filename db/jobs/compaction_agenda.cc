@@ -51,47 +51,7 @@ SequenceNumber NewestRangeDeleteOf(const Version& version) {
   return newest;
 }
 
-// Rounds up: a timer must not end before `time`.
-int64_t MicrosNotBefore(absl::Time time) {
-  return absl::ToUnixMicros(
-      absl::UnixEpoch() +
-      absl::Ceil(time - absl::UnixEpoch(), absl::Microseconds(1)));
-}
-
 }  // namespace
-
-bool CompactionAgenda::Ranking::Contains(uint32_t id) const {
-  const auto place = places_.find(id);
-  return place != places_.end() && place->second != order_.end();
-}
-
-void CompactionAgenda::Ranking::Set(uint32_t id, int64_t rank) {
-  Order::iterator& place = places_.try_emplace(id, order_.end()).first->second;
-  if (place != order_.end()) {
-    if (place->first == rank) return;
-    order_.erase(std::exchange(place, order_.end()));
-  }
-  place = order_.emplace(rank, id);
-}
-
-void CompactionAgenda::Ranking::Erase(uint32_t id) {
-  if (Contains(id)) order_.erase(places_.at(id));
-  places_.erase(id);
-}
-
-void CompactionAgenda::Ranking::MoveBack(uint32_t id) {
-  if (!Contains(id)) return;
-  Order::iterator& place = places_.at(id);
-  place = order_.insert(order_.extract(place));
-}
-
-void CompactionAgenda::Ranking::CopyUpTo(int64_t rank,
-                                         std::set<uint32_t>& ids) const {
-  for (const auto& [its_rank, id] : order_) {
-    if (its_rank > rank) return;
-    ids.insert(id);
-  }
-}
 
 void CompactionAgenda::Add(uint32_t family) {
   const bool before = std::exchange(all_have_changed_, true);
@@ -118,10 +78,8 @@ void CompactionAgenda::Update(const Conditions& conditions) {
       SnapshotsBefore(newest_range_delete_, conditions.snapshots) <
       older_snapshots_;
   by_snapshot_.CopyUpTo(
-      static_cast<int64_t>(any_has_ended ? kMaxSequence
-                                         : conditions.oldest_snapshot),
-      changed);
-  by_time_.CopyUpTo(absl::ToUnixMicros(conditions.wall), changed);
+      any_has_ended ? kMaxSequence : conditions.oldest_snapshot, changed);
+  by_time_.CopyUpTo(conditions.wall, changed);
   if (all) {
     families_.ForEach([&](const auto& family) { changed.insert(family->id); });
   }
@@ -134,52 +92,36 @@ void CompactionAgenda::Update(const Conditions& conditions) {
 void CompactionAgenda::Rank(uint32_t id, const Conditions& conditions) {
   by_snapshot_.Erase(id);
   by_time_.Erase(id);
+  urgent_.erase(id);
   Keyspace* const keyspace = families_.KeyspaceOf(id);
-  if (keyspace == nullptr) {  // It was dropped, or is being created.
-    queue_.Erase(id);
-    urgent_.Erase(id);
-    return;
-  }
+  if (keyspace == nullptr) return queue_.Erase(id);  // Dropped, or being made.
   const std::shared_ptr<const Version> version = keyspace->version();
   const int64_t rank = RankInQueue(*keyspace, *version);
   queue_.Set(id, rank);
-  if (rank < 0 || Level0NearsSlowdown(*keyspace, *version)) {
-    urgent_.Set(id, 0);
-  } else {
-    urgent_.Erase(id);
-  }
-  const PickAgain again =
-      keyspace->compactions().WhenToPickAgain(*version, conditions);
+  if (rank < 0 || Level0NearsSlowdown(*keyspace, *version)) urgent_.insert(id);
+  const PickAgain again = lissom::WhenToPickAgain(
+      *version, keyspace->current_options(), conditions);
   if (again.snapshot < kMaxSequence) {
-    by_snapshot_.Set(id, static_cast<int64_t>(again.snapshot));
+    by_snapshot_.Set(id, again.snapshot);
     newest_range_delete_ =
         std::max(newest_range_delete_, NewestRangeDeleteOf(*version));
   }
-  if (again.time < absl::InfiniteFuture()) {
-    by_time_.Set(id, MicrosNotBefore(again.time));
-  }
+  if (again.time < absl::InfiniteFuture()) by_time_.Set(id, again.time);
 }
 
 std::shared_ptr<Family> CompactionAgenda::Search(
     const Conditions& conditions, absl::FunctionRef<bool(Family&)> has_work) {
   Update(conditions);
-  if (conditions.interrupts) {
-    for (const auto& [rank, id] : urgent_.order()) {
-      const std::shared_ptr<Family>& family = families_.FindShared(id);
-      if (family == nullptr || !has_work(*family)) continue;
-      urgent_.MoveBack(family->id);
-      return family;
-    }
-    return nullptr;
-  }
   for (auto next = queue_.order().begin(); next != queue_.order().end();) {
     const auto [rank, id] = *next++;
+    if (conditions.interrupts && !urgent_.contains(id)) continue;
     const std::shared_ptr<Family>& family = families_.FindShared(id);
     if (family != nullptr && has_work(*family)) return family;
+    if (conditions.interrupts) continue;  // It may have other work.
     if (family == nullptr || (rank == 0 && !IsBusy(*family))) queue_.Erase(id);
   }
   std::shared_ptr<Family> found;
-  if (conditions.space.shortage <= 0) return found;
+  if (conditions.interrupts || conditions.space.shortage <= 0) return found;
   families_.ForEach([&](const auto& family) LISSOM_DB_LOCKED {
     if (found != nullptr || queue_.Contains(family->id)) return;
     if (has_work(*family)) found = family;
@@ -204,14 +146,8 @@ std::optional<CompactionPlan> CompactionAgenda::Next(
 
 PickAgain CompactionAgenda::WhenToPickAgain(const Conditions& conditions) {
   Update(conditions);
-  PickAgain again;
-  if (const auto& waiting = by_snapshot_.order(); !waiting.empty()) {
-    again.snapshot = static_cast<SequenceNumber>(waiting.begin()->first);
-  }
-  if (const auto& waiting = by_time_.order(); !waiting.empty()) {
-    again.time = absl::FromUnixMicros(waiting.begin()->first);
-  }
-  return again;
+  return {.snapshot = by_snapshot_.LowestOr(kMaxSequence),
+          .time = by_time_.LowestOr(absl::InfiniteFuture())};
 }
 
 void CompactionAgenda::VisitStrained(Strain strain, VisitUntil visit) const {

@@ -12,7 +12,7 @@
 //
 // A family is *urgent* if it is strained, or if its level 0 is due and has
 // reached half of its slowdown trigger. A search for a plan that interrupts
-// another one asks only these families, and they take turns.
+// another one asks only these families.
 //
 // While disk space is short, any family may have a plan that frees some. A
 // search that finds nothing in the queue then asks the other families, too.
@@ -64,8 +64,8 @@ class CompactionAgenda {
   std::optional<CompactionPlan> Next(
       Family& family, const Conditions& conditions) LISSOM_DB_LOCKED;
   // Was a family urgent at the last call of Search or WhenToPickAgain?
-  bool has_urgent() const { return !urgent_.order().empty(); }
-  // The earliest of CompactionScheduler::WhenToPickAgain of all families.
+  bool has_urgent() const { return !urgent_.empty(); }
+  // The earliest PickAgain of all families.
   PickAgain WhenToPickAgain(const Conditions& conditions) LISSOM_DB_LOCKED;
 
   // Visits the families that were that strained at the last call of Search or
@@ -79,23 +79,41 @@ class CompactionAgenda {
  private:
   // Ids of families, each with a rank. Those with equal ranks are in the order
   // in which they got them.
+  template <typename Rank>
   class Ranking {
    public:
-    using Order = std::multimap<int64_t, uint32_t>;
+    using Order = std::multimap<Rank, uint32_t>;
 
     const Order& order() const { return order_; }
-    bool Contains(uint32_t id) const;
-    void Set(uint32_t id, int64_t rank);
-    void Erase(uint32_t id);
+    bool Contains(uint32_t id) const { return places_.contains(id); }
+    void Set(uint32_t id, Rank rank) {
+      if (Contains(id) && places_[id]->first == rank) return;
+      Erase(id);
+      Order added = {{rank, id}};
+      auto& place = places_[id];  // Nothing throws after this.
+      place = order_.insert(added.extract(added.begin()));
+    }
+    void Erase(uint32_t id) {
+      if (Contains(id)) order_.erase(places_.extract(id).mapped());
+    }
     // Puts it after the others of its rank. Throws no exception.
-    void MoveBack(uint32_t id);
+    void MoveBack(uint32_t id) {
+      if (Contains(id))
+        places_[id] = order_.insert(order_.extract(places_[id]));
+    }
     // Adds the ids whose rank is at most `rank` to `ids`.
-    void CopyUpTo(int64_t rank, std::set<uint32_t>& ids) const;
+    void CopyUpTo(Rank rank, std::set<uint32_t>& ids) const {
+      for (auto at = order_.begin(); at != order_.end() && at->first <= rank;
+           ++at)
+        ids.insert(at->second);
+    }
+    Rank LowestOr(Rank none) const {
+      return order_.empty() ? none : order_.begin()->first;
+    }
 
    private:
     Order order_;
-    // order_.end(): there was no memory to insert it.
-    std::map<uint32_t, Order::iterator> places_;
+    std::map<uint32_t, typename Order::iterator> places_;
   };
 
   void Update(const Conditions& conditions) LISSOM_DB_LOCKED;
@@ -106,10 +124,10 @@ class CompactionAgenda {
   bool all_have_changed_ = true;
   bool postpones_ = false;    // At the last Update.
   std::set<uint32_t> added_;  // Since the last Update.
-  Ranking queue_;             // The rank of a strained family is below 0.
-  Ranking urgent_;            // All have the rank 0.
-  Ranking by_snapshot_;       // PickAgain::snapshot.
-  Ranking by_time_;           // PickAgain::time, in microseconds.
+  Ranking<int64_t> queue_;    // The rank of a strained family is below 0.
+  std::set<uint32_t> urgent_;
+  Ranking<SequenceNumber> by_snapshot_;  // PickAgain::snapshot.
+  Ranking<absl::Time> by_time_;          // PickAgain::time.
   // The newest range delete of the families that have waited for a snapshot,
   // and the number of older snapshots at the last Update. It can only fall.
   SequenceNumber newest_range_delete_ = 0;

@@ -4,13 +4,10 @@
 #include <utility>
 #include <vector>
 
-#include "db/compaction/hidden_bytes.h"
-#include "db/jobs/compaction_run.h"
 #include "db/jobs/flush_manager.h"
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
-#include "util/memory/compression.h"
 #include "util/threads/on_stop.h"
 #include "util/threads/sync_point.h"
 
@@ -279,118 +276,6 @@ void CompactionManager::SetAgeTimer(absl::Time time, absl::Time now) {
   }
 }
 
-void CompactionManager::RunJob(const Run* paused) {
-  std::shared_ptr<Family> family;
-  std::optional<CompactionPlan> plan;
-  absl::Status status = Guarded([&]() -> absl::Status {
-    NextCompaction(paused, family, plan);
-    return absl::OkStatus();
-  });
-  std::optional<FileCleaner::Removal> removal;
-  if (plan.has_value()) {
-    if (status.ok() && plan->measures()) {
-      Quietly([&] {
-        MeasureInputs(*plan, [&] {
-          return family->reader().dropped() || deps_.state.stopping();
-        });
-        steps_.fetch_add(1, std::memory_order_relaxed);
-      });
-    } else if (status.ok()) {
-      CompactionReport report(deps_, *family, *plan);
-      status = Guarded(
-          [&] { return Run(*this, *family, *plan, paused).Compact(report); });
-      // The thread may now be idle for a long time.
-      FreeCompressionContexts();
-      report.End(status);
-    }
-    removal.emplace(deps_.cleaner);
-    Quietly([&] { FinishCompaction(*family, *plan, status); });
-  }
-  plan.reset();  // It has kept the input files from being deleted.
-  Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
-  MutexLock lock(deps_.mu);
-  // More idle compactions would only add to what iterators hold.
-  if (deps_.space.obsolete_bytes() != 0) idle_sequence_ = kMaxSequence;
-}
-
-// Sets `family` and `plan` if there is one. The caller must call
-// FinishCompaction for every plan.
-void CompactionManager::NextCompaction(const Run* paused,
-                                       std::shared_ptr<Family>& family,
-                                       std::optional<CompactionPlan>& plan) {
-  deps_.space.MeasureFree();
-  // The new errors of the families before this one, which had no space.
-  std::vector<std::pair<std::shared_ptr<Family>, absl::Status>> errors;
-  {
-    MutexLock lock(deps_.mu);
-    CompactionScheduler::Conditions conditions = CurrentConditions();
-    conditions.interrupts = paused != nullptr;
-    if (conditions.interrupts) conditions.allows_shortcuts = false;
-    family = agenda_.Search(conditions, [&](Family& next) {
-      deps_.mu.AssertHeld();
-      if (paused != nullptr && !paused->MayPauseFor(next)) return false;
-      const CompactionScheduler& compactions = next.keyspace().compactions();
-      const bool was_known = absl::IsResourceExhausted(compactions.error());
-      const uint64_t before = compactions.failures();
-      plan = agenda_.Next(next, conditions);
-      if (plan.has_value()) return true;
-      if (compactions.failures() == before) return false;
-      RetryLater(compactions, conditions.now);
-      if (was_known) return false;
-      errors.emplace_back(deps_.families.FindShared(next.id),
-                          CopyForThread(compactions.error()));
-      return false;
-    });
-    if (plan.has_value()) {
-      TryPoke();  // Another one may run at the same time.
-      family->keyspace().NoteProgress(*plan->version);
-    }
-  }
-  Quietly([&] {  // An exception here must not make the plan fail.
-    for (const auto& [failed, error] : errors)
-      ReportCompactionError(deps_, *failed, error);
-  });
-}
-
-void CompactionManager::FinishCompaction(Family& family,
-                                         const CompactionPlan& plan,
-                                         const absl::Status& status) {
-  Keyspace& keyspace = family.keyspace();
-  deps_.owner.OnJobResult(status);  // Before calls that wait for it continue.
-  const bool has_failed =
-      !status.ok() && !absl::IsCancelled(status) && !family.reader().dropped();
-  {
-    MutexLock lock(deps_.mu);
-    // If the clock or the comparator throws an exception, the tables of the
-    // plan must become free all the same.
-    CompactionScheduler::Conditions conditions;
-    QuietlyLocked([&]() LISSOM_DB_LOCKED { conditions = CurrentConditions(); });
-    QuietlyLocked([&]() LISSOM_DB_LOCKED {
-      keyspace.compactions().Finished(plan, CopyForThread(status),
-                                      keyspace.version(), conditions);
-      keyspace.NoteProgress(*keyspace.version());
-    });
-    NotePlanEnded();
-    // Its tables are the same, but may now be due or wait for a snapshot.
-    if (plan.measures()) agenda_.Add(family.id);
-    NoteShape();
-    if (has_failed) RetryLater(keyspace.compactions(), conditions.now);
-    deps_.state.SignalAll();  // For CompactRange, and for writers that wait.
-  }
-  if (has_failed) ReportCompactionError(deps_, family, status);
-}
-
-// Each failure sets a timer of its own: the time of another family may be over,
-// though nothing is due there. Without timers the next flush starts the
-// compactions again.
-void CompactionManager::RetryLater(const CompactionScheduler& failed,
-                                   absl::Duration now) {
-  const std::optional<absl::Duration> at = failed.RetryAt();
-  if (!at.has_value()) return;
-  deps_.state.CallLater(std::max(*at, now) - now, Executor::Priority::kLow,
-                        [this] { NoteShapeUnlessClosing(); });
-}
-
 absl::Status CompactionManager::Compact(Family& family,
                                         ManualCompaction::Request wanted,
                                         const std::stop_token& stop) {
@@ -444,14 +329,11 @@ void CompactionManager::CompactLittle() {
   ending_.store(true, std::memory_order_relaxed);
   deps_.state.set_stopping(false);
   for (int i = 0; i < kMaxCompactions; ++i) {
-    const uint64_t steps = steps_.load(std::memory_order_relaxed);
     {
       MutexLock lock(deps_.mu);
       if (!deps_.writes.latched().ok() || !IsDue()) return;
     }
-    RunJob();
-    // It was too large, or it has failed.
-    if (steps_.load(std::memory_order_relaxed) == steps) return;
+    if (!RunJob()) return;  // It was too large, or it has failed.
   }
 }
 

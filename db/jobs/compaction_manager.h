@@ -1,12 +1,12 @@
 // CompactionManager runs the compactions of an open database. Each column
 // family has a CompactionScheduler, which says what to compact, and the
 // CompactionAgenda says which family is next. This class has its plan carried
-// out on the executor (compaction_run.h), and sets the timers for compactions
+// out on the executor (compaction_run.cc), and sets the timers for compactions
 // that become due later.
 //
-//   NoteShape --due--> job: NextCompaction --> Run --> FinishCompaction
-//       ^                                                    |
-//       +----------------------------------------------------+
+//   NoteShape --due--> job: pick a plan --> run its steps --> finish it
+//       ^                                                         |
+//       +---------------------------------------------------------+
 //
 // A failed compaction is tried again later. This class refuses writes only if
 // the edit of a compaction cannot be applied.
@@ -19,10 +19,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <stop_token>
-#include <string>
-#include <string_view>
 
 #include "absl/status/status.h"
 #include "db/compaction/compaction_scheduler.h"
@@ -143,14 +140,6 @@ class CompactionManager {
   // time of expiry, and waits until it is done.
   absl::Status Compact(Family& family, ManualCompaction::Request wanted,
                        const std::stop_token& stop = {}) LISSOM_DB_UNLOCKED;
-  // Only moves the tables of the range down, unlike DB::CompactRange.
-  absl::Status CompactRange(const CompactRangeOptions& options, Family& family,
-                            std::string_view begin,
-                            std::string_view end) LISSOM_DB_UNLOCKED {
-    return Compact(family,
-                   {.begin = std::string(begin), .end = std::string(end)},
-                   options.stop);
-  }
   // Carries out a few small compactions that are due, on this thread. Requires:
   // the database closes, and the job is stopped and idle.
   void CompactLittle() LISSOM_DB_UNLOCKED;
@@ -163,20 +152,10 @@ class CompactionManager {
   void AwaitWhatMakesDue() LISSOM_DB_LOCKED;
   void NoteShapeUnlessClosing();
   void SetAgeTimer(absl::Time time, absl::Time now) LISSOM_DB_LOCKED;
-
-  // `paused`, here and below, is the compaction that waits on this thread, or
-  // null.
-  void RunJob(const Run* paused = nullptr);
-  void NextCompaction(const Run* paused, std::shared_ptr<Family>& family,
-                      std::optional<CompactionPlan>& plan);
-  void FinishCompaction(Family& family, const CompactionPlan& plan,
-                        const absl::Status& status);
-  void RetryLater(const CompactionScheduler& failed,
-                  absl::Duration now) LISSOM_DB_LOCKED;
+  // Carries out the next plan. False: there is none, or it has not succeeded.
+  bool RunJob();
 
   const CompactionManagerDeps deps_;
-  // How many steps of compactions were installed. Relaxed: only a number.
-  std::atomic<uint64_t> steps_{0};
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
   // 0 if no family is urgent; otherwise each NoteShape gives it a new value.

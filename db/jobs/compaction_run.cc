@@ -1,11 +1,22 @@
-#include "db/jobs/compaction_run.h"
-
+// One run of the CompactionManager's job: it takes the next plan, installs the
+// result of each of its steps (db/compaction/steps.h), and reports it.
+//
+// Level 0 cannot be starved. If a family is urgent (compaction_agenda.h), the
+// step ends early, and the thread carries out the next plan that is due in that
+// family. The paused plan keeps its claims, so the two are as independent
+// as plans on different threads. It keeps at least a quarter of the time, so
+// CompactRange finishes however much is written.
 #include <algorithm>
+#include <span>
 #include <utility>
+#include <vector>
 
-#include "db/compaction/common_sequence.h"
+#include "absl/strings/str_cat.h"
+#include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
+#include "db/compaction/hidden_bytes.h"
 #include "db/compaction/steps.h"
+#include "db/jobs/compaction_manager.h"
 #include "db/open/resources.h"
 #include "db/output/cache_use.h"
 #include "db/read/expiring_job.h"
@@ -13,6 +24,7 @@
 #include "util/excess.h"
 #include "util/guarded.h"
 #include "util/memory/block_cache.h"
+#include "util/memory/compression.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
@@ -33,241 +45,491 @@ void ForgetFiles(const KeyOrder& order, Version::Level& tables) {
   }
 }
 
+// A repair learns of partial tables from the new ones. So a step that has
+// dropped all its entries is not installed. It runs again, up to its first new
+// entry.
+bool LeavesNoTrace(const CompactionResult& result) {
+  return result.end.has_value() && result.outputs == 0 &&
+         result.counts.entries_in > 0;
+}
+
+CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
+                        const Family& family) {
+  CompactionEvent event{.job = job,
+                        .reason = std::string(ReasonName(plan.reason)),
+                        .start_level = plan.start_level,
+                        .output_level = plan.output_level,
+                        .move = plan.moves(),
+                        .read_bytes = plan.removes() ? 0 : plan.input_bytes(),
+                        .family = family.name,
+                        .family_id = family.id};
+  event.inputs_at_output_level =
+      plan.overlapping.size() - plan.passed +
+      (plan.stays_in_level() ? plan.inputs.size() : 0);
+  for (const auto& table : plan.tables())
+    event.inputs.push_back(table->meta().number);
+  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts)
+    event.read_bytes += TotalBytes(shortcut.tables);
+  return event;
+}
+
+void CountStep(const CompactionPlan& step, const CompactionResult& result,
+               absl::Duration time, MetricsRecorder& metrics) {
+  if (step.moves())
+    return metrics.AddMove(step.output_level, step.inputs.size());
+  if (step.removes()) {
+    metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
+                    ? Counter::kExpiredTablesRemoved
+                    : Counter::kHiddenTablesRemoved,
+                step.inputs.size());
+    return;
+  }
+  const OutputCounts& counts = result.counts;
+  metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
+  metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
+  metrics.Add(Counter::kEntriesExpired, counts.expired);
+  metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
+  metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
+  metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
+  metrics.AddCompaction(
+      {.output_level = step.output_level,
+       .read_bytes = result.read_bytes,
+       .written_bytes = counts.bytes_written,
+       .entries_in = counts.entries_in,
+       .entries_out = counts.entries_out,
+       .entries_dropped = counts.entries_in - counts.entries_out,
+       .time = time});
+}
+
 }  // namespace
 
-CompactionManager::Run::Run(CompactionManager& manager, Family& family,
-                            CompactionPlan& plan, const Run* paused)
-    : manager_(manager), family_(family), plan_(plan) {
-  constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
-  const bool is_little =
-      plan.input_bytes() + plan.moved_blob_bytes() <= kLittleBytes;
-  cancelled_ = [this, is_little, paused, flag = plan.cancelled] {
-    return family_.reader().dropped() || deps_.state.stopping() ||
-           (paused != nullptr && paused->cancelled_()) ||
-           (ending() && !is_little) ||
-           (flag != nullptr && flag->load(std::memory_order_relaxed));
-  };
-  if (paused != nullptr || ending() ||
-      plan.reason == CompactionPlan::Reason::kSpace)
-    next_pause_ = absl::InfiniteDuration();
-  MutexLock lock(deps_.mu);
-  options_ = keyspace_.current_options();
-  max_parts_ = manager_.max_parts();
-  size_t& target = options_.target_file_size_base;
-  target = TargetWithin(options_, deps_.space.budget().max_table_bytes);
-  if (compactions_are_interrupted &&
-      plan.reason == CompactionPlan::Reason::kLevel0Count)
-    target = std::min<size_t>(target, plan.input_bytes() / 3 + 256);
-  is_long_ = plan.start_level > 0 &&
-             plan.input_bytes() / PlanMaker::kMaxExpandedTargets > target;
-}
+class CompactionManager::Run {
+ public:
+  // `paused` is the compaction that waits on this thread, or null.
+  Run(CompactionManager& manager, const Run* paused)
+      : manager_(manager), paused_(paused) {}
 
-absl::Status CompactionManager::Run::Compact(CompactionReport& report) {
-  const std::shared_ptr<BlockCache>& cache = keyspace_.source().cache;
-  FitReadahead(plan_, cache->capacity());
-  const size_t bytes =
-      BufferBytes(plan_, options_,
-                  deps_.options.use_direct_io_for_flush_and_compaction) *
-      static_cast<size_t>(max_parts_);
-  CompactionMemory::Request memory(
-      SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
-      deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());
-  // Close does not wait for the compactions of other databases.
-  if (!memory.Wait([&] { return cancelled_() || ending(); },
-                   [this] { return deps_.state.throttle().active(); },
-                   [&] {
-                     return deps_.output.MeasureLimiter(plan_.input_bytes(),
-                                                        cancelled_);
-                   })) {
-    return absl::CancelledError("the job was cancelled");
-  }
-  // A paused plan and the one in its pause must leave a tiny cache its indexes.
-  const CacheReservation buffers(cache, std::min(bytes, cache->capacity() / 3));
-  std::optional<LatencyTimer> timer;
-  if (!plan_.is_only_an_edit())
-    timer.emplace(deps_.metrics, Operation::kCompaction);
-  const DiskSpace::Promise promise(deps_.space,
-                                   std::min(plan_.budget, BytesNeeded(plan_)),
-                                   MayBorrow(plan_));
-  return RunSteps(report);
-}
-
-absl::Status CompactionManager::Run::RunSteps(CompactionReport& report) {
-  CompactionPlan rest = plan_;
-  while (true) {
-    if (!rest.is_only_an_edit() && ShouldPause()) Pause();
-    const absl::Duration start = deps_.metrics.Now();
-    {
-      const CompactionPlan step = FirstStep(rest);
-      LISSOM_RETURN_IF_ERROR(CheckSpaceFor(step));
-      LISSOM_ASSIGN_OR_RETURN(CompactionResult result, RunAndInstall(step));
-      Quietly([&] {
-        if (step.is_only_an_edit()) return;
-        MoveHotBlocks(*step.version, result.edit, *keyspace_.version(),
-                      [&] { return cancelled_() || ending(); });
-      });
-      manager_.steps_.fetch_add(1, std::memory_order_relaxed);
-      report.AddStep(step, result, deps_.metrics.Now() - start);
-      if (!result.end.has_value()) return absl::OkStatus();
-      if (family_.reader().dropped()) return DroppedFamilyError();
-      if (cancelled_() ||
-          (compactions_are_interrupted && plan_.cancelled == nullptr))
-        return absl::CancelledError("the job was cancelled");
-      DropStep(rest, *std::move(result.end), keyspace_.version());
-    }
-    if (rest.inputs.empty()) return absl::OkStatus();
-    plan_.version = rest.version;
-    plan_.shortcuts.clear();
-    ForgetFiles(keyspace_.order(), plan_.inputs);
-    ForgetFiles(keyspace_.order(), plan_.overlapping);
-    deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
-  }
-}
-
-// An iterator or a flush may still use the tables that the last steps have
-// replaced. The plan then ends before it fills the disk.
-absl::Status CompactionManager::Run::CheckSpaceFor(const CompactionPlan& step) {
-  if (!step.begin.has_value() || deps_.space.obsolete_bytes() == 0)
-    return absl::OkStatus();
-  const uint64_t needed = std::min(step.budget, BytesNeeded(step));
-  {
-    MutexLock lock(deps_.mu);
-    if (manager_.SpaceForCompactions().max_budget >= needed)
+  // Returns true if there was a plan, and it has succeeded.
+  bool NextPlan() {
+    absl::Status status = Guarded([this] {
+      Pick();
       return absl::OkStatus();
-  }
-  constexpr char kText[] =
-      "no space for the next step: replaced tables are still in use";
-  // This status would end a request. It goes on after the other one.
-  if (plan_.cancelled == nullptr) return absl::CancelledError(kText);
-  return WithDetail(absl::ResourceExhaustedError(kText),
-                    {.kind = ErrorKind::kNoSpace});
-}
-
-// If a snapshot was taken while a filter changed values, the step runs again.
-// That snapshot is newer than all inputs, so the filter then gets none of them.
-absl::StatusOr<CompactionResult> CompactionManager::Run::RunAndInstall(
-    const CompactionPlan& step) {
-  const auto& filters = options_.compaction_filter_factory;
-  const bool keeps_snapshots =
-      filters != nullptr && !filters->IgnoresSnapshots();
-  // It allocates, and nothing may throw between the merge and its edit.
-  const ExpiryTime last_expiry = step.last_expiry();
-  const ExpiringJob expiring(deps_.snapshots, step.first_expiry(), last_expiry);
-  SequenceNumber newest = deps_.snapshots.Newest();
-  SequenceNumber common = 0;
-  if (const auto [version, flushed] =
-          deps_.versions.flushed(keyspace_.family());
-      version != nullptr) {
-    common = CommonSequenceOf(step, *version, flushed,
-                              deps_.versions.RetiredTablesAbove(
-                                  keyspace_.family(), step.output_level));
-  }
-  const OutputDeps outputs = deps_.output.LimitedOutputs(
-      keyspace_.source(), IoContext::Priority::kCompaction, cancelled_);
-  while (true) {
-    LISSOM_ASSIGN_OR_RETURN(
-        CompactionResult result,
-        RunCompaction(outputs,
-                      {.plan = step,
-                       .options = options_,
-                       .snapshots = deps_.snapshots.ForJob(),
-                       .cancelled = cancelled_,
-                       .max_parts = max_parts_,
-                       .executor = deps_.options.executor.get(),
-                       .expired_by = expiring.time(),
-                       .expired_earlier = expiring.earlier(),
-                       .newest_snapshot = newest,
-                       .common_sequence = common,
-                       .step_bytes = StepBytes(step, options_),
-                       .should_pause = [this] { return ShouldPause(); }}));
-    const OutputCounts& counts = result.counts;
-    // Only to the expiry of a value: the wall clock may be far ahead for a
-    // moment.
-    expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
-                                                        : expiring.time());
-    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
-    const auto discard = [&] {
-      result.edit.added.resize(result.outputs);
-      deps_.output.RemoveTables(result.edit);
-    };
-    // The tables of an edit that fails stay until Resume, which needs space.
-    // Only a merge has new files: the outputs of a move are live tables.
-    if (!step.is_only_an_edit() && step.kind != CompactionPlan::Kind::kTrim &&
-        !deps_.writes.latched().ok()) {
-      discard();
-      return absl::CancelledError("the database is in the error state");
+    });
+    std::optional<FileCleaner::Removal> removal;
+    if (plan_.has_value()) {
+      if (status.ok() && plan_->measures()) {
+        Quietly(
+            [&] { MeasureInputs(*plan_, [this] { return IsCancelled(); }); });
+      } else if (status.ok()) {
+        Quietly(
+            [&] { event_ = EventOf(*plan_, deps_.events.NewJob(), *family_); });
+        Quietly(
+            [&] { deps_.events.Post(EventKind::kCompactionBegin, event_); });
+        event_.status = status = Guarded([this] { return Compact(); });
+        FreeCompressionContexts();  // The thread may now be idle for long.
+        deps_.events.Post(EventKind::kCompactionCompleted, std::move(event_));
+        deps_.owner.LogMetrics(/*closing=*/false);
+      }
+      removal.emplace(deps_.cleaner);
+      Quietly([&] { Finish(status); });
     }
-    std::optional<SnapshotList::Pause> pause;
-    if (keeps_snapshots && counts.filter_removed + counts.filter_changed > 0) {
-      pause.emplace(deps_.snapshots, newest);
-      if (const SequenceNumber now = deps_.snapshots.Newest();
-          now > std::exchange(newest, now)) {
-        pause.reset();
-        discard();
-        continue;
+    plan_.reset();  // It has kept the input files from being deleted.
+    Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
+    MutexLock lock(deps_.mu);
+    // More idle compactions would only add to what iterators hold.
+    if (deps_.space.obsolete_bytes() != 0)
+      manager_.idle_sequence_ = kMaxSequence;
+    return removal.has_value() && status.ok();
+  }
+
+ private:
+  // Sets plan_ and family_ if there is a plan. Finish must then be called.
+  void Pick() {
+    deps_.space.MeasureFree();
+    // The new errors of the families before this one, which had no space.
+    std::vector<std::pair<std::shared_ptr<Family>, absl::Status>> errors;
+    {
+      MutexLock lock(deps_.mu);
+      CompactionConditions conditions = manager_.CurrentConditions();
+      conditions.interrupts = paused_ != nullptr;
+      if (conditions.interrupts) conditions.allows_shortcuts = false;
+      family_ = manager_.agenda_.Search(conditions, [&](Family& next) {
+        deps_.mu.AssertHeld();
+        if (paused_ != nullptr && !paused_->MayPauseFor(next)) return false;
+        const CompactionScheduler& compactions = next.keyspace().compactions();
+        const bool was_known = absl::IsResourceExhausted(compactions.error());
+        const uint64_t before = compactions.failures();
+        plan_ = manager_.agenda_.Next(next, conditions);
+        if (plan_.has_value()) return true;
+        if (compactions.failures() == before) return false;
+        RetryLater(compactions, conditions.now);
+        if (was_known) return false;
+        errors.emplace_back(deps_.families.FindShared(next.id),
+                            CopyForThread(compactions.error()));
+        return false;
+      });
+      if (plan_.has_value()) {
+        manager_.TryPoke();  // Another one may run at the same time.
+        family_->keyspace().NoteProgress(*plan_->version);
       }
     }
-    const absl::Status applied = Install(result.edit, pause.has_value());
-    if (applied.ok()) return result;
-    pause.reset();
-    deps_.writes.Latch(applied);  // This is worse than a failed compaction.
-    return absl::CancelledError("its edit could not be applied");
-  }
-}
-
-absl::Status CompactionManager::Run::Install(const VersionEdit& edit,
-                                             bool snapshots_wait) {
-  LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
-  if (!snapshots_wait) deps_.output.PrepareForReads(edit);
-  MutexLock lock(deps_.mu);
-  // The compaction has succeeded. If there is no memory for a View without
-  // its inputs, reads use them until the next View.
-  Quietly([&] {
-    deps_.mu.AssertHeld();
-    LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
-    keyspace_.PublishView();
-  });
-  keyspace_.reader().DeleteAfterIterators();
-  return absl::OkStatus();
-}
-
-// A plan that is due by size is itself what the writes to its family wait for.
-bool CompactionManager::Run::MayPauseFor(const Family& urgent) const {
-  if (plan_.score == 0) return true;
-  if (&urgent == &family_) return is_long_;
-  return !keyspace_.LimitReached(*keyspace_.version()).has_value();
-}
-
-bool CompactionManager::Run::ShouldPause() {
-  const uint64_t shape = manager_.urgent_shape_.load(std::memory_order_relaxed);
-  if (should_pause_ || shape == 0 || shape == checked_shape_)
-    return should_pause_;
-  const absl::Duration now = deps_.metrics.Now();
-  if (now < next_pause_ || now == absl::InfiniteDuration()) return false;
-  checked_shape_ = shape;
-  Quietly([&] {
-    MutexLock lock(deps_.mu);
-    CompactionScheduler::Conditions conditions = manager_.CurrentConditions();
-    conditions.interrupts = true;
-    manager_.agenda_.Search(conditions, [&](Family& urgent) LISSOM_DB_LOCKED {
-      const Keyspace& keyspace = urgent.keyspace();
-      should_pause_ = should_pause_ || (MayPauseFor(urgent) &&
-                                        keyspace.compactions().HasWork(
-                                            keyspace.version(), conditions));
-      return false;  // It would lose its turn.
+    Quietly([&] {  // An exception here must not make the plan fail.
+      for (const auto& [failed, error] : errors) ReportError(*failed, error);
     });
-  });
-  return should_pause_;
-}
+  }
 
-void CompactionManager::Run::Pause() {
-  const absl::Duration start = deps_.metrics.Now();
-  Quietly([&] { manager_.RunJob(this); });
-  const absl::Duration pause = deps_.metrics.Now() - start;
-  // Writes may wait for a plan that is due by size, too. It keeps half the
-  // time.
-  next_pause_ = start + pause + pause / (plan_.score > 0 ? 1 : 3);
-  should_pause_ = false;
-}
+  absl::Status Compact() {
+    constexpr uint64_t kLittleBytes = uint64_t{16} << 20;
+    CompactionPlan& plan = *plan_;
+    Keyspace& keyspace = family_->keyspace();
+    is_large_ = plan.input_bytes() + plan.moved_blob_bytes() > kLittleBytes;
+    if (paused_ != nullptr || ending() ||
+        plan.reason == CompactionPlan::Reason::kSpace)
+      next_pause_ = absl::InfiniteDuration();
+    {
+      MutexLock lock(deps_.mu);
+      options_ = keyspace.current_options();
+      max_parts_ = manager_.max_parts();
+      size_t& target = options_.target_file_size_base;
+      target = TargetWithin(options_, deps_.space.budget().max_table_bytes);
+      if (compactions_are_interrupted &&
+          plan.reason == CompactionPlan::Reason::kLevel0Count)
+        target = std::min<size_t>(target, plan.input_bytes() / 3 + 256);
+      is_long_ = plan.start_level > 0 &&
+                 plan.input_bytes() / PlanMaker::kMaxExpandedTargets > target;
+    }
+    const std::shared_ptr<BlockCache>& cache = keyspace.source().cache;
+    FitReadahead(plan, cache->capacity());
+    const size_t bytes =
+        BufferBytes(plan, options_,
+                    deps_.options.use_direct_io_for_flush_and_compaction) *
+        static_cast<size_t>(max_parts_);
+    CompactionMemory::Request memory(
+        SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
+        deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());
+    // Close does not wait for the compactions of other databases.
+    if (!memory.Wait([&] { return IsCancelled() || ending(); },
+                     [this] { return deps_.state.throttle().active(); },
+                     [&] {
+                       return deps_.output.MeasureLimiter(
+                           plan.input_bytes(),
+                           [this] { return IsCancelled(); });
+                     })) {
+      return absl::CancelledError("the job was cancelled");
+    }
+    // A paused plan and the one in its pause must leave a tiny cache its
+    // indexes.
+    const CacheReservation buffers(cache,
+                                   std::min(bytes, cache->capacity() / 3));
+    std::optional<LatencyTimer> timer;
+    if (!plan.is_only_an_edit())
+      timer.emplace(deps_.metrics, Operation::kCompaction);
+    const DiskSpace::Promise promise(
+        deps_.space, std::min(plan.budget, BytesNeeded(plan)), MayBorrow(plan));
+    return RunSteps();
+  }
+
+  // After the first step, the tables of plan_ no longer keep their files.
+  absl::Status RunSteps() {
+    Keyspace& keyspace = family_->keyspace();
+    CompactionPlan rest = *plan_;
+    while (true) {
+      if (!rest.is_only_an_edit() && ShouldPause()) Pause();
+      LISSOM_ASSIGN_OR_RETURN(std::optional<std::string> end, RunStep(rest));
+      if (!end.has_value()) return absl::OkStatus();
+      if (family_->reader().dropped()) return DroppedFamilyError();
+      if (IsCancelled() ||
+          (compactions_are_interrupted && rest.cancelled == nullptr))
+        return absl::CancelledError("the job was cancelled");
+      DropStep(rest, *std::move(end), keyspace.version());
+      if (rest.inputs.empty()) return absl::OkStatus();
+      plan_->version = rest.version;
+      plan_->shortcuts.clear();
+      ForgetFiles(keyspace.order(), plan_->inputs);
+      ForgetFiles(keyspace.order(), plan_->overlapping);
+      deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
+    }
+  }
+
+  // Returns CompactionResult::end.
+  absl::StatusOr<std::optional<std::string>> RunStep(CompactionPlan& rest) {
+    const absl::Duration start = deps_.metrics.Now();
+    CompactionPlan step = FirstStep(rest);
+    LISSOM_RETURN_IF_ERROR(CheckSpaceFor(step));
+    LISSOM_ASSIGN_OR_RETURN(CompactionResult result,
+                            RunAndInstall(step, /*is_minimal=*/false));
+    if (LeavesNoTrace(result)) {
+      rest.shortcuts.clear();
+      step = rest;
+      LISSOM_ASSIGN_OR_RETURN(result, RunAndInstall(step, /*is_minimal=*/true));
+    }
+    Quietly([&] {
+      if (step.is_only_an_edit()) return;
+      MoveHotBlocks(*step.version, result.edit, *family_->keyspace().version(),
+                    [&] { return IsCancelled() || ending(); });
+    });
+    ReportStep(step, result, deps_.metrics.Now() - start);
+    return std::move(result.end);
+  }
+
+  // An iterator or a flush may still use the tables that the last steps have
+  // replaced. The plan then ends before it fills the disk.
+  absl::Status CheckSpaceFor(const CompactionPlan& step) {
+    if (!step.begin.has_value() || deps_.space.obsolete_bytes() == 0)
+      return absl::OkStatus();
+    const uint64_t needed = std::min(step.budget, BytesNeeded(step));
+    {
+      MutexLock lock(deps_.mu);
+      if (manager_.SpaceForCompactions().max_budget >= needed)
+        return absl::OkStatus();
+    }
+    constexpr char kText[] =
+        "no space for the next step: replaced tables are still in use";
+    // This status would end a request. It goes on after the other one.
+    if (step.cancelled == nullptr) return absl::CancelledError(kText);
+    return WithDetail(absl::ResourceExhaustedError(kText),
+                      {.kind = ErrorKind::kNoSpace});
+  }
+
+  // If a snapshot was taken while a filter changed values, the step runs again.
+  // That snapshot is newer than all inputs, so the filter then gets none of
+  // them. A minimal step ends after the first entry that it writes.
+  absl::StatusOr<CompactionResult> RunAndInstall(const CompactionPlan& step,
+                                                 bool is_minimal) {
+    Keyspace& keyspace = family_->keyspace();
+    const auto& filters = options_.compaction_filter_factory;
+    const bool keeps_snapshots =
+        filters != nullptr && !filters->IgnoresSnapshots();
+    // It allocates, and nothing may throw between the merge and its edit.
+    const auto [first_expiry, last_expiry] = step.expiries();
+    const ExpiringJob expiring(deps_.snapshots, first_expiry, last_expiry);
+    SequenceNumber newest = deps_.snapshots.Newest();
+    SequenceNumber common = 0;
+    if (const auto [version, flushed] =
+            deps_.versions.flushed(keyspace.family());
+        version != nullptr) {
+      common = CommonSequenceOf(step, *version, flushed,
+                                deps_.versions.RetiredTablesAbove(
+                                    keyspace.family(), step.output_level));
+    }
+    const auto cancelled = [this] { return IsCancelled(); };
+    const OutputDeps outputs = deps_.output.LimitedOutputs(
+        keyspace.source(), IoContext::Priority::kCompaction, cancelled);
+    while (true) {
+      LISSOM_ASSIGN_OR_RETURN(
+          CompactionResult result,
+          RunCompaction(outputs, {.plan = step,
+                                  .options = options_,
+                                  .snapshots = deps_.snapshots.ForJob(),
+                                  .cancelled = cancelled,
+                                  .max_parts = is_minimal ? 1 : max_parts_,
+                                  .executor = deps_.options.executor.get(),
+                                  .expired_by = expiring.time(),
+                                  .expired_earlier = expiring.earlier(),
+                                  .newest_snapshot = newest,
+                                  .common_sequence = common,
+                                  .step_bytes = StepBytes(step, options_),
+                                  .should_pause = [&] {
+                                    return is_minimal || ShouldPause();
+                                  }}));
+      if (LeavesNoTrace(result)) return result;
+      const OutputCounts& counts = result.counts;
+      // Only to the expiry of a value: the wall clock may be far ahead for a
+      // moment.
+      expiring.clock().Raise(last_expiry == kNeverExpires ? counts.last_expired
+                                                          : expiring.time());
+      LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionInstall");
+      const auto discard = [&] {
+        result.edit.added.resize(result.outputs);
+        deps_.output.RemoveTables(result.edit);
+      };
+      // The tables of an edit that fails stay until Resume, which needs space.
+      // Only a merge has new files: the outputs of a move are live tables.
+      if (!step.is_only_an_edit() && step.kind != CompactionPlan::Kind::kTrim &&
+          !deps_.writes.latched().ok()) {
+        discard();
+        return absl::CancelledError("the database is in the error state");
+      }
+      std::optional<SnapshotList::Pause> pause;
+      if (keeps_snapshots &&
+          counts.filter_removed + counts.filter_changed > 0) {
+        pause.emplace(deps_.snapshots, newest);
+        if (const SequenceNumber now = deps_.snapshots.Newest();
+            now > std::exchange(newest, now)) {
+          pause.reset();
+          discard();
+          continue;
+        }
+      }
+      const absl::Status applied = deps_.output.Apply(result.edit);
+      if (!applied.ok()) {
+        pause.reset();
+        deps_.writes.Latch(applied);  // This is worse than a failed compaction.
+        return absl::CancelledError("its edit could not be applied");
+      }
+      if (!pause.has_value()) deps_.output.PrepareForReads(result.edit);
+      MutexLock lock(deps_.mu);
+      // The compaction has succeeded. If there is no memory for a View without
+      // its inputs, reads use them until the next View.
+      Quietly([&] {
+        deps_.mu.AssertHeld();
+        LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
+        keyspace.PublishView();
+      });
+      keyspace.reader().DeleteAfterIterators();
+      return result;
+    }
+  }
+
+  void ReportStep(const CompactionPlan& step, const CompactionResult& result,
+                  absl::Duration time) {
+    const auto outputs = std::span(result.edit.added).first(result.outputs);
+    Quietly([&] {
+      for (const VersionEdit::NewTable& added : outputs)
+        event_.outputs.push_back(added.table.number);
+    });
+    const OutputCounts& counts = result.counts;
+    event_.written_bytes += counts.bytes_written;
+    event_.entries_in += counts.entries_in;
+    event_.entries_out += counts.entries_out;
+    event_.time += time;
+    CountStep(step, result, time, deps_.metrics);
+    Quietly([&] {
+      if (counts.not_filtered == 0) return;
+      deps_.options.info_log->Log(
+          LogLevel::kInfo,
+          absl::StrCat("job ", event_.job,
+                       " did not apply the compaction filter to ",
+                       counts.not_filtered,
+                       " values, because a snapshot still sees them"));
+    });
+    for (const VersionEdit::NewTable& added : outputs)
+      if (!step.moves()) deps_.output.TellOfTable(added, event_.job, *family_);
+  }
+
+  void Finish(const absl::Status& status) {
+    Keyspace& keyspace = family_->keyspace();
+    deps_.owner.OnJobResult(status);  // Before calls that wait for it continue.
+    const bool has_failed = !status.ok() && !absl::IsCancelled(status) &&
+                            !family_->reader().dropped();
+    {
+      MutexLock lock(deps_.mu);
+      // If the clock or the comparator throws an exception, the tables of the
+      // plan must become free all the same.
+      CompactionConditions conditions;
+      Quietly([&] {
+        deps_.mu.AssertHeld();
+        conditions = manager_.CurrentConditions();
+      });
+      Quietly([&] {
+        deps_.mu.AssertHeld();
+        keyspace.compactions().Finished(*plan_, CopyForThread(status),
+                                        keyspace.version(), conditions);
+        keyspace.NoteProgress(*keyspace.version());
+      });
+      manager_.NotePlanEnded();
+      // Its tables are the same, but may now be due or wait for a snapshot.
+      if (plan_->measures()) manager_.LookAgainAt(family_->id);
+      manager_.NoteShape();
+      if (has_failed) RetryLater(keyspace.compactions(), conditions.now);
+      deps_.state.SignalAll();  // For CompactRange, and for writers that wait.
+    }
+    if (has_failed) ReportError(*family_, status);
+  }
+
+  // Each failure sets a timer of its own: the time of another family may be
+  // over, though nothing is due there. Without timers the next flush starts the
+  // compactions again.
+  void RetryLater(const CompactionScheduler& failed,
+                  absl::Duration now) LISSOM_DB_LOCKED {
+    const std::optional<absl::Duration> at = failed.RetryAt();
+    if (!at.has_value()) return;
+    deps_.state.CallLater(
+        std::max(*at, now) - now, Executor::Priority::kLow,
+        [owner = &manager_] { owner->NoteShapeUnlessClosing(); });
+  }
+
+  void ReportError(const Family& family, const absl::Status& status) {
+    deps_.metrics.Add(Counter::kBackgroundErrors);
+    ErrorDetail detail = DetailOf(status).value_or(ErrorDetail{});
+    detail.severity = Severity::kJob;
+    deps_.events.Post(EventKind::kBackgroundError,
+                      BackgroundErrorEvent{.operation = "compaction",
+                                           .status = WithDetail(status, detail),
+                                           .family = family.name});
+  }
+
+  bool ending() const {
+    return manager_.ending_.load(std::memory_order_relaxed);
+  }
+
+  bool IsCancelled() const {
+    const auto& flag = plan_->cancelled;
+    return family_->reader().dropped() || deps_.state.stopping() ||
+           (paused_ != nullptr && paused_->IsCancelled()) ||
+           (ending() && is_large_) ||
+           (flag != nullptr && flag->load(std::memory_order_relaxed));
+  }
+
+  // A plan that is due by size is itself what the writes to its family wait
+  // for.
+  bool MayPauseFor(const Family& urgent) const LISSOM_DB_LOCKED {
+    if (plan_->score == 0) return true;
+    if (&urgent == family_.get()) return is_long_;
+    const Keyspace& keyspace = family_->keyspace();
+    return !keyspace.LimitReached(*keyspace.version()).has_value();
+  }
+
+  // Is there a plan of an urgent family for which this one should pause?
+  bool ShouldPause() {
+    const uint64_t shape =
+        manager_.urgent_shape_.load(std::memory_order_relaxed);
+    if (should_pause_ || shape == 0 || shape == checked_shape_)
+      return should_pause_;
+    const absl::Duration now = deps_.metrics.Now();
+    if (now < next_pause_ || now == absl::InfiniteDuration()) return false;
+    checked_shape_ = shape;
+    Quietly([&] {
+      MutexLock lock(deps_.mu);
+      CompactionConditions conditions = manager_.CurrentConditions();
+      conditions.interrupts = true;
+      should_pause_ = manager_.agenda_.Search(
+                          conditions, [&](Family& urgent) LISSOM_DB_LOCKED {
+                            const Keyspace& keyspace = urgent.keyspace();
+                            return MayPauseFor(urgent) &&
+                                   keyspace.compactions().HasWork(
+                                       keyspace.version(), conditions);
+                          }) != nullptr;
+    });
+    return should_pause_;
+  }
+
+  void Pause() {
+    const absl::Duration start = deps_.metrics.Now();
+    Quietly([&] { Run(manager_, this).NextPlan(); });
+    const absl::Duration pause = deps_.metrics.Now() - start;
+    // Writes may wait for a plan that is due by size, too. It keeps half the
+    // time.
+    next_pause_ = start + pause + pause / (plan_->score > 0 ? 1 : 3);
+    should_pause_ = false;
+  }
+
+  CompactionManager& manager_;
+  const CompactionManagerDeps& deps_ = manager_.deps_;
+  const Run* const paused_;
+  std::shared_ptr<Family> family_;
+  MaybePlan plan_;
+  CompactionEvent event_;
+  // These two stay as they were at first, because memory is reserved for them.
+  ColumnFamilyOptions options_;
+  int max_parts_ = 1;
+  bool is_large_ = false;  // Close does not wait for it.
+  bool is_long_ = false;
+  uint64_t checked_shape_ = 0;  // The last `urgent_shape_` that had no plan.
+  bool should_pause_ = false;
+  absl::Duration next_pause_ = -absl::InfiniteDuration();  // Not before.
+};
+
+bool CompactionManager::RunJob() { return Run(*this, nullptr).NextPlan(); }
 
 }  // namespace lissom

@@ -24,6 +24,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "db/db_mutex.h"
 #include "db/write/write_throttle.h"
@@ -33,10 +34,13 @@
 
 namespace lissom {
 
+class WritePath;
+struct WaitLimit;
+
 class DbState {
  public:
   // Exists while a thread writes an edit to the manifest, or is about to. A
-  // leader that waits for it stalls with `cause` (manifest_wait.h). It begins
+  // leader that waits for it stalls with `cause` (WithManifest). It begins
   // only when no other thread has a ManifestClaim. Requires: the thread does
   // not call Await meanwhile.
   class Editing {
@@ -143,6 +147,25 @@ class DbState {
   std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // Of the ManifestClaim.
   StallCause edit_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
 };
+
+// The leader of the writes sometimes needs the manifest: for a new log, a new
+// feature, or a column family. A background job may be writing to it, and a
+// slow disk can make that take long. So the leader does not simply wait for the
+// manifest's lock, where writes with `no_slowdown` or a timeout could not end.
+//
+// The leader waits for the edits that have begun, as a stall with the cause of
+// the last one. Only `wait_limit` can make this fail. Requires: the database's
+// mutex is not held.
+absl::Status WaitForManifest(DbState& state, WritePath& writes,
+                             const WaitLimit& wait_limit);
+
+// The leader runs `use`, which needs the manifest's lock, and returns its
+// status. It waits for the edits of other threads only in a stall, even for
+// those that begin meanwhile. If `wait_limit` ends, `use` does not run.
+// Requires: the database's mutex is not held, and `use` does not call Await.
+absl::Status WithManifest(DbState& state, WritePath& writes,
+                          const WaitLimit& wait_limit,
+                          absl::FunctionRef<absl::Status()> use);
 
 }  // namespace lissom
 

@@ -18,27 +18,22 @@ namespace {
 // the job is cancelled, or at the deadline.
 class LimiterWait final : public RateLimiter::Waiter {
  public:
-  LimiterWait(const RateLimiter& limiter, DbState& state, Clock& clock,
-              const std::function<bool()>& cancelled,
+  LimiterWait(const JobOutputDeps& deps, const std::function<bool()>& cancelled,
               absl::Duration deadline = absl::InfiniteDuration())
-      : limiter_(limiter),
-        state_(state),
-        clock_(clock),
-        cancelled_(cancelled),
-        deadline_(deadline) {}
+      : deps_(deps), cancelled_(cancelled), deadline_(deadline) {}
 
   bool WaitFor(absl::Duration time) override {
-    const absl::Duration until = std::min(clock_.Monotonic() + time, deadline_);
-    const ThreadPool::Absence absence(TaskQueues::kPaused, &limiter_);
-    MutexLock lock(state_.mu());
-    return !state_.PauseUntil(until, [this] { return cancelled_(); }) &&
+    const absl::Duration until =
+        std::min(deps_.options.clock->Monotonic() + time, deadline_);
+    const ThreadPool::Absence absence(TaskQueues::kPaused,
+                                      deps_.options.rate_limiter.get());
+    MutexLock lock(deps_.mu);
+    return !deps_.state.PauseUntil(until, [this] { return cancelled_(); }) &&
            until < deadline_;
   }
 
  private:
-  const RateLimiter& limiter_;
-  DbState& state_;  // Signalled when a job may have been cancelled.
-  Clock& clock_;
+  const JobOutputDeps& deps_;
   const std::function<bool()>& cancelled_;
   const absl::Duration deadline_;
 };
@@ -85,37 +80,28 @@ OutputDeps JobOutput::LimitedOutputs(const TableSource& source,
                                      IoContext::Priority priority,
                                      std::function<bool()> cancelled) {
   OutputDeps deps = Outputs(source);
-  if (deps_.options.rate_limiter == nullptr) {
-    deps.spare_thread = SpareThreadFor(priority);
+  if (deps_.options.rate_limiter != nullptr) {
+    deps.may_append = [this, priority,
+                       cancelled = std::move(cancelled)](uint64_t bytes) {
+      return MayAppend(bytes, priority, cancelled);
+    };
     return deps;
   }
-  deps.may_append = [this, priority,
-                     cancelled = std::move(cancelled)](uint64_t bytes) {
-    return MayAppend(bytes, priority, cancelled);
+  deps.spare_thread.is_wanted = [this] {
+    return deps_.state.throttle().active() || deps_.state.has_waiters();
+  };
+  // With two jobs, the threads for flushes and for compactions help each other.
+  const auto spare = deps_.options.max_background_jobs <= 2 &&
+                             priority == IoContext::Priority::kCompaction
+                         ? Executor::Priority::kHigh
+                         : Executor::Priority::kLow;
+  deps.spare_thread.run = [this, spare](std::function<void()> task) {
+    deps_.options.executor->Schedule(spare, [task = std::move(task)] {
+      task();
+      FreeCompressionContexts();
+    });
   };
   return deps;
-}
-
-// With two jobs, the threads for flushes and for compactions help each other.
-SpareThread JobOutput::SpareThreadFor(IoContext::Priority job) {
-  const int jobs = deps_.options.max_background_jobs;
-  const Executor::Priority priority =
-      jobs <= 2 && job == IoContext::Priority::kCompaction
-          ? Executor::Priority::kHigh
-          : Executor::Priority::kLow;
-  return {.is_wanted =
-              [this] {
-                return deps_.state.throttle().active() ||
-                       deps_.state.has_waiters();
-              },
-          .run =
-              [this, priority](std::function<void()> task) {
-                deps_.options.executor->Schedule(priority,
-                                                 [task = std::move(task)] {
-                                                   task();
-                                                   FreeCompressionContexts();
-                                                 });
-              }};
 }
 
 absl::StatusOr<uint64_t> JobOutput::MayAppend(
@@ -126,7 +112,7 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
   bool granted = false;
   if (!cancelled()) {
     const absl::Duration start = deps_.metrics.Now();
-    LimiterWait waiter(limiter, deps_.state, *deps_.options.clock, cancelled);
+    LimiterWait waiter(deps_, cancelled);
     const absl::Status status = Guarded([&] {
       part = std::clamp<uint64_t>(limiter.MostBytes(), 1, bytes);
       granted = limiter.Request(part, priority, waiter);
@@ -163,7 +149,7 @@ double JobOutput::MeasureLimiter(uint64_t plan_bytes,
   Clock& clock = *deps_.options.clock;
   const absl::Duration start = clock.Monotonic();
   const absl::Duration end = start + absl::Milliseconds(100);
-  LimiterWait waiter(limiter, deps_.state, clock, cancelled, end);
+  LimiterWait waiter(deps_, cancelled, end);
   uint64_t granted = 0;
   Quietly([&] {
     do {

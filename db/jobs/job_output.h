@@ -58,7 +58,6 @@ class JobOutput {
   void RemoveTables(const VersionEdit& edit);
 
  private:
-  SpareThread SpareThreadFor(IoContext::Priority job);
   void RemoveFilesOf(const TableMetadata& table);
   // A merge operator has failed in a flush or a compaction.
   void ReportMergeFailure(const absl::Status& failure,

@@ -20,7 +20,7 @@ std::vector<Cover> FindCovers(const Version& version,
                               const RangeDeletes& ranges);
 
 // Makes the last cover that of all range deletes, if they have no gap. It may
-// hide tables together with later ones (db/compaction/front_deletes.h).
+// hide tables together with later ones (db/compaction/dead_tables.h).
 // Requires: !ranges.empty().
 void AddWholeCover(const RangeDeletes& ranges, std::vector<Cover>& covers);
 

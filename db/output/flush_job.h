@@ -13,7 +13,7 @@
 //
 // If the range deletes form one range, and the entries follow it and overlap no
 // table, the range deletes get a table of their own. So the tables of a journal
-// can be moved (db/compaction/front_deletes.h). This needs `flushed_sequence`.
+// can be moved (db/compaction/dead_tables.h). This needs `flushed_sequence`.
 // That table is written first, and is marked so that no repair takes it alone.
 //
 // Threads: any thread may run a flush, because its memtables are immutable.

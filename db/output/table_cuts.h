@@ -1,6 +1,6 @@
 // TableCuts give a range in which reads skip many tombstones, such as the head
 // of a queue, small tables of its own. That range can then be compacted often
-// without the rest of the data (db/compaction/skipped_range.h).
+// without the rest of the data (db/compaction/skipped_range.cc).
 #ifndef LISSOM_DB_OUTPUT_TABLE_CUTS_H_
 #define LISSOM_DB_OUTPUT_TABLE_CUTS_H_
 

@@ -1,5 +1,5 @@
 // A journal that is appended in key order and cut at its front is written about
-// once (db/compaction/front_deletes.h).
+// once (db/compaction/dead_tables.h).
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "db/compaction/common_sequence.h"
+#include "db/compaction/compaction_job.h"
 #include "gmock/gmock.h"
 #include "lissom/repair.h"
 #include "lissom/transaction.h"

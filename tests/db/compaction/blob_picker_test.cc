@@ -1,6 +1,4 @@
 // Which blob files a collection empties.
-#include "db/compaction/blob_picker.h"
-
 #include <array>
 #include <cstdint>
 #include <memory>

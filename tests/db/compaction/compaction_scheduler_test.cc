@@ -122,7 +122,7 @@ TEST_F(Scheduler, SaysWhenHiddenTablesMayGo) {
   Conditions conditions = At(0);
   conditions.snapshots = {55, 99};
   EXPECT_FALSE(scheduler_.HasWork(version, conditions));
-  EXPECT_EQ(scheduler_.WhenToPickAgain(*version, conditions).snapshot, 99u);
+  EXPECT_EQ(WhenToPickAgain(*version, options_, conditions).snapshot, 99u);
 }
 
 // --- Failures ---------------------------------------------------------------

@@ -1,9 +1,8 @@
 // Which tables of range deletes wait, and which covers they form together.
-#include "db/compaction/front_deletes.h"
-
 #include <string>
 #include <vector>
 
+#include "db/compaction/dead_tables.h"
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 

@@ -1,13 +1,10 @@
 // Which compactions the adaptive policy postpones, and which ones reads start.
-#include "db/compaction/patience.h"
-
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
-#include "db/compaction/skipped_range.h"
 #include "gtest/gtest.h"
 #include "tests/db/compaction/rule_world.h"
 #include "tests/support/shape.h"

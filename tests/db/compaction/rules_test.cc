@@ -207,7 +207,7 @@ std::string Answer(const Case& c) {
           Again(WhenToPickAgain(*version, s.options, s.conditions)), "\n");
     }
     EXPECT_OK(CheckPlan(*plan));
-    if (s.beside) s.claims.Add(version->order(), *plan);
+    if (s.beside) s.claims.Add(*plan);
     absl::StrAppend(&out, "  ", DebugString(*plan), Why(*plan));
     if (!plan->grandparents.empty()) {
       absl::StrAppend(&out, ", above ", testing::ToString(plan->grandparents));

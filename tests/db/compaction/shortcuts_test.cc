@@ -1,7 +1,5 @@
 // Which ranges get shortcuts, what their plans claim, and what a database
 // reads and writes with them.
-#include "db/compaction/shortcuts.h"
-
 #include <algorithm>
 #include <array>
 #include <cstdint>

@@ -1,4 +1,7 @@
 // The rules for a disk with little space, and the order of tables with garbage.
+#include <array>
+#include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -90,6 +93,36 @@ TEST_F(SpaceRules, RanksTablesWithManyTombstonesByWhatTheyReclaim) {
                 "L5: 8[a-f]@20000-20099:1K!90 9[g-z]@20100-20199:1K!50\n"
                 "L6: 1[a-f]@1000-9999:50M 2[g-z]@100-199:50M"),
             "compact 9 L5 + 2 L6 -> L6");
+}
+
+// Returns the tree in which steps have ended inside the tables of these
+// numbers.
+std::shared_ptr<const Version> WithPartial(std::string_view shape,
+                                           const std::set<uint64_t>& numbers) {
+  const auto whole = testing::ParseShape(shape);
+  std::array<Version::Level, Version::kLevels> levels;
+  for (size_t n = 0; n < levels.size(); ++n) {
+    for (const TablePtr& table : whole->level(static_cast<int>(n))) {
+      TableMetadata meta = table->meta();
+      if (numbers.contains(meta.number)) meta.compacted_bytes = meta.steps = 1;
+      levels[n].push_back(std::make_shared<TableFile>(nullptr, meta));
+    }
+  }
+  return std::make_shared<Version>(whole->order(), levels);
+}
+
+TEST_F(SpaceRules, FinishesAPartialTableWithoutRewritingTheNextLevel) {
+  const auto pick = [this](std::string_view shape,
+                           const std::set<uint64_t>& partial) {
+    const MaybePlan plan =
+        world_.PickOf(kAllRules, WithPartial(shape, partial));
+    return plan.has_value() ? DebugString(*plan) : "none";
+  };
+  const std::string below = "L5: 8[k-z]:1M\nL6: 1[a-m]:300M 2[n-z]:300M";
+  EXPECT_EQ(pick(below, {}), "none");
+  EXPECT_EQ(pick(below, {8}), "rewrite 8 L5");
+  EXPECT_EQ(pick("L0: 9[k-z]:1M\n" + below, {8, 9}),
+            "compact 9 L0 + 8 L5 -> L5");
 }
 
 TEST_F(SpaceRules, MergesTheYoungestOfLevel0) {

@@ -33,6 +33,7 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::steps_test {
 namespace {
@@ -432,6 +433,42 @@ TEST_F(Steps, ARepairOfACorruptPartialTableBringsNoKeyBack) {
   EXPECT_TRUE(report->hurt.empty());
   ExpectModelIn(image, "/db");
 }
+
+#ifdef LISSOM_CHECKS
+// The disk limits the first step to a few tables of the last level, and a range
+// delete has removed all their keys. The step replaces the table with that
+// range delete, but only the start of an older one.
+TEST_F(Steps, ARepairBringsNoKeyBackAfterAStepHasDroppedAllItsKeys) {
+  options_.target_file_size_base = 64 << 10;
+  int partial_trees = 0;
+  for (size_t dropped = 1; dropped <= 6 && !HasFailure(); ++dropped) {
+    SCOPED_TRACE(dropped);
+    db_.reset();
+    options_.file_system = disk_ = std::make_shared<MemoryFileSystem>();
+    db_ = OpenDb(options_);
+    AddTable(0, 1);
+    CompactUntil(0);
+    const std::string end = db_->GetLiveTables()->at(dropped).smallest_key;
+    AddTable(0, 100);
+    ASSERT_OK(db_->DeleteRange({}, Key(0), end));
+    model_.erase(model_.begin(), model_.find(end));
+    ASSERT_OK(db_->Flush());
+    const uint64_t limit = db_->GetMetrics().table_bytes + (400 << 10);
+    ASSERT_OK(db_->SetOptions({{"max_space_bytes", absl::StrCat(limit)}}));
+    std::stop_source stop;
+    SyncPoints::Set("CompactionManager:BeforeCompactionInstall",
+                    [&] { stop.request_stop(); });
+    const absl::Status status =
+        db_->CompactRange({.stop = stop.get_token()}, {}, {});
+    SyncPoints::ClearAll();
+    EXPECT_TRUE(absl::IsCancelled(status)) << status;
+    ASSERT_OK(db_->Close());
+    partial_trees += HasPartial() ? 1 : 0;
+    ExpectModelAfterRepair(disk_->Clone());
+  }
+  EXPECT_EQ(partial_trees, 6);
+}
+#endif
 
 TEST_F(Steps, ABlobFileIsRemovedEvenIfNoTableIs) {
   const auto blob_files = [this] {
