@@ -50,21 +50,32 @@ void ForEachProgram(uint64_t count, Test test) {
   }
 }
 
-TEST(Promises, HoldForRandomProgramsWithDefaultOptions) {
-  ForEachProgram(Scaled(20, 2), [](const RandomProgram::Plan& plan) {
-    RandomProgram(plan).Run();
-  });
+void ExpectErasuresFromEachStorage(const StorageCounts& erasures) {
+  for (size_t i = 0; i < erasures.size(); ++i) {
+    // LOG has keys only after errors.
+    if (static_cast<Storage>(i) == Storage::kOtherFile) continue;
+    EXPECT_GT(erasures[i], 0u) << kStorageNames[i];
+  }
 }
 
-// Random programs could miss a kind of storage, so this one is always the same.
+TEST(Promises, HoldForRandomProgramsWithDefaultOptions) {
+  const uint64_t programs = Scaled(20, 2);
+  StorageCounts erasures = {};
+  ForEachProgram(programs, [&](const RandomProgram::Plan& plan) {
+    const Outcome outcome = RandomProgram(plan).Run();
+    for (size_t i = 0; i < erasures.size(); ++i)
+      erasures[i] += outcome.erasures[i];
+  });
+  // Whether fewer programs reach each kind of storage depends on the seed.
+  if (programs >= 100 && !HasFailure()) ExpectErasuresFromEachStorage(erasures);
+}
+
+// A short run of random programs could miss a kind of storage, so this one is
+// always the same.
 TEST(Promises, ErasureIsCheckedInEachKindOfStorage) {
   const Outcome outcome =
       RandomProgram({.seed = 1, .is_tour = true}).RunTourOfStorage();
-  for (size_t i = 0; i < outcome.erasures.size(); ++i) {
-    // LOG has keys only after errors.
-    if (static_cast<Storage>(i) == Storage::kOtherFile) continue;
-    EXPECT_GT(outcome.erasures[i], 0u) << kStorageNames[i];
-  }
+  ExpectErasuresFromEachStorage(outcome.erasures);
 }
 
 TEST(Promises, AdaptiveCompactionChangesNoAnswer) {
