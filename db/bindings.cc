@@ -7,11 +7,9 @@
 #include "db/batch/batch_format.h"
 #include "db/db_impl.h"
 #include "db/filename.h"
-#include "db/ingest/external_file.h"
-#include "db/ingest/placement.h"
-#include "db/ingest/span_union.h"
 #include "db/ingest/table_removal.h"
 #include "db/open/data_files.h"
+#include "db/read_only/update_feed.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
 
@@ -99,14 +97,17 @@ void SetCompressionSteps(DB& db, const ColumnFamily& family,
   }
 }
 
-absl::Status IngestWithWriteTimes(
-    DB& db, const IngestOptions& options,
-    std::span<const std::pair<ColumnFamily, std::string>> files) {
+absl::Status Ingest(DB& db, const IngestOptions& options,
+                    std::span<const std::pair<ColumnFamily, std::string>> files,
+                    const IngestRules& rules) {
   DbImpl* const writer = WriterOf(db);
   if (writer == nullptr) return db.IngestExternalFiles(options, files);
-  return Guarded([&] {
-    return writer->ingester().Ingest(options, files, /*uses_write_times=*/true);
-  });
+  return Guarded(
+      [&] { return writer->ingester().Ingest(options, files, rules); });
+}
+
+void ShowBatchesWithoutChanges(UpdateIterator& feed) {
+  lissom::ShowBatchesWithoutChanges(feed);
 }
 
 bool HoldFiles(DB& db) {
@@ -231,36 +232,6 @@ absl::Status RemoveTables(DB& db, const ColumnFamily& family,
   if (writer == nullptr) return db.Write({}, WriteBatch());  // It fails.
   LISSOM_ASSIGN_OR_RETURN(const auto its, writer->UseFamily(family));
   return RemoveTablesOf(writer->deps(), *its, numbers);
-}
-
-absl::StatusOr<Overlaps> OverlapsOf(DB& db, const ColumnFamily& family,
-                                    std::span<const std::string> paths) {
-  Overlaps overlaps;
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return overlaps;  // The ingestion will fail.
-  LISSOM_ASSIGN_OR_RETURN(const auto its, writer->UseFamily(family));
-  const DbDeps& deps = writer->deps();
-  Keyspace& keyspace = its->keyspace();
-  const KeyOrder& order = keyspace.order();
-  std::vector<TableMetadata> files(paths.size());
-  for (size_t i = 0; i < paths.size(); ++i) {
-    LISSOM_ASSIGN_OR_RETURN(
-        files[i], CheckExternalFile(*deps.options.file_system, paths[i], order,
-                                    [] { return absl::OkStatus(); }));
-  }
-  MutexLock lock(deps.mu);
-  for (const Ref<const Memtable>& memtable : keyspace.Memtables()) {
-    overlaps.memtables |= MayOverlap(order, *memtable, files);
-  }
-  const std::shared_ptr<const Version> version = keyspace.version();
-  SpanUnion earlier(order);
-  for (const TableMetadata& file : files) {
-    overlaps.each_other |= earlier.Overlaps(SpanOf(file));
-    earlier.Add(SpanOf(file));
-    overlaps.tables |= !version->Overlapping(0, SpanOf(file)).empty() ||
-                       version->OverlapsBelow(1, SpanOf(file));
-  }
-  return overlaps;
 }
 
 std::vector<FamilyStall> StallsOf(const DB& db) {

@@ -22,6 +22,7 @@
 #include "db/data_files/open_tables.h"
 #include "db/family/compression_step.h"
 #include "db/files/guarded_files.h"
+#include "db/ingest/ingest_rules.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/open/options_io.h"
 #include "db/open/resources.h"
@@ -50,12 +51,13 @@ absl::Status OpenAllTables(DB& db);
 void SetCompressionSteps(DB& db, const ColumnFamily& family,
                          std::vector<CompressionStep> steps);
 
-// As DB::IngestExternalFiles. But if the values of a file end with the write
-// times that RocksDB's TtlDB expects (db/ingest/external_file.h), these are
-// removed, and the family's expire_after counts from them.
-absl::Status IngestWithWriteTimes(
-    DB& db, const IngestOptions& options,
-    std::span<const std::pair<ColumnFamily, std::string>> files);
+// As DB::IngestExternalFiles, with additional rules.
+absl::Status Ingest(DB& db, const IngestOptions& options,
+                    std::span<const std::pair<ColumnFamily, std::string>> files,
+                    const IngestRules& rules);
+
+// As ShowBatchesWithoutChanges in db/read_only/update_feed.h.
+void ShowBatchesWithoutChanges(UpdateIterator& feed);
 
 // No table, blob file, log or manifest is removed until each hold is released.
 // Feeds can read these logs, and a copy of the directory does not need WALs
@@ -123,16 +125,6 @@ absl::Status Write(DB& db, const WriteOptions& options, WriteBatch& batch,
 // As RemoveTablesOf in db/ingest/table_removal.h.
 absl::Status RemoveTables(DB& db, const ColumnFamily& family,
                           const std::set<uint64_t>& numbers);
-
-// What the key ranges of files would overlap if they were ingested now.
-struct Overlaps {
-  bool each_other = false;
-  bool memtables = false;
-  bool tables = false;
-};
-// Reads the whole files. Its errors are those of an ingestion.
-absl::StatusOr<Overlaps> OverlapsOf(DB& db, const ColumnFamily& family,
-                                    std::span<const std::string> paths);
 
 // Returns the column families whose writes are slowed down or stopped because
 // their compactions are behind.

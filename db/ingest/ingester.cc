@@ -15,6 +15,7 @@
 #include "db/ingest/held_keys.h"
 #include "db/ingest/huge_tables.h"
 #include "db/ingest/placement.h"
+#include "db/ingest/span_union.h"
 #include "db/ingest/staged_tables.h"
 #include "db/read/snapshot_list.h"
 #include "db/write/queue_scope.h"
@@ -93,7 +94,8 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
 class Ingestion {
  public:
   Ingestion(const IngesterDeps& deps, Backpressure& backpressure,
-            std::span<IngestPart> parts, const IngestOptions& options)
+            std::span<IngestPart> parts, const IngestOptions& options,
+            const IngestRules& rules)
       : deps_(deps),
         backpressure_(backpressure),
         staged_({.options = deps.options,
@@ -104,6 +106,7 @@ class Ingestion {
                  .space = deps.space},
                 parts, options.move_files),
         options_(options),
+        rules_(rules),
         began_after_(deps.writes.visible().load()) {
     for (IngestPart& part : parts) {
       targets_.push_back({.part = &part, .keyspace = &part.family->keyspace()});
@@ -376,6 +379,9 @@ class Ingestion {
     LISSOM_RETURN_IF_ERROR(backpressure_.MakeRoom(/*seal=*/false, {}));
     for (const Target& target : targets_) {
       if (target.part->family->leaving.load()) return DroppedFamilyError();
+      if (rules_.check_overlaps == nullptr) continue;
+      LISSOM_RETURN_IF_ERROR(
+          Guarded([&] { return rules_.check_overlaps(OverlapsOf(target)); }));
     }
     // Other writes may have used the space since Admit.
     if (put_bytes_ != 0) {
@@ -387,6 +393,25 @@ class Ingestion {
     EndClaims();
     if (is_visible_ || !status.ok()) return status;
     return SealInTheWay(holds_writes);
+  }
+
+  IngestOverlaps OverlapsOf(const Target& target) const {
+    const KeyOrder& order = target.keyspace->order();
+    const std::vector<TableMetadata>& files = target.part->files;
+    IngestOverlaps overlaps;
+    MutexLock lock(deps_.mu);
+    for (const Ref<const Memtable>& memtable : target.keyspace->Memtables()) {
+      overlaps.memtables |= MayOverlap(order, *memtable, files);
+    }
+    const std::shared_ptr<const Version> version = target.keyspace->version();
+    SpanUnion earlier(order);
+    for (const TableMetadata& file : files) {
+      overlaps.each_other |= earlier.Overlaps(SpanOf(file));
+      earlier.Add(SpanOf(file));
+      overlaps.tables |= !version->Overlapping(0, SpanOf(file)).empty() ||
+                         version->OverlapsBelow(1, SpanOf(file));
+    }
+    return overlaps;
   }
 
   // Chooses the levels, and claims them. False: something is in the way.
@@ -638,6 +663,7 @@ class Ingestion {
   Backpressure& backpressure_;
   StagedTables staged_;
   const IngestOptions& options_;
+  const IngestRules& rules_;
   const SequenceNumber began_after_;  // The last write before the call.
   std::vector<Target> targets_;
   uint64_t put_bytes_ = 0;  // Of the files that contain puts.
@@ -651,11 +677,11 @@ class Ingestion {
 absl::Status Ingester::Ingest(
     const IngestOptions& options,
     std::span<const std::pair<ColumnFamily, std::string>> files,
-    bool uses_write_times) {
+    const IngestRules& rules) {
   if (deps_.families.closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(std::vector<IngestPart> parts,
                           PartsOf(core_, options, files));
-  for (IngestPart& part : parts) part.uses_write_times = uses_write_times;
+  for (IngestPart& part : parts) part.uses_write_times = rules.uses_write_times;
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   if (parts.empty()) {
     return deps_.writes.RunIfWritable(
@@ -666,8 +692,9 @@ absl::Status Ingester::Ingest(
   QueueScope queue_scope;
   queue_scope.Begin(this);
   if (!deps_.state.BeginFileWork()) return ClosedError();
-  absl::Status status = Guarded(
-      [&] { return Ingestion(deps_, backpressure_, parts, options).Run(); });
+  absl::Status status = Guarded([&] {
+    return Ingestion(deps_, backpressure_, parts, options, rules).Run();
+  });
   deps_.state.EndFileWork();
   return status;
 }

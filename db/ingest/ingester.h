@@ -30,6 +30,7 @@
 #include "db/control/backpressure.h"
 #include "db/core/db_core.h"
 #include "db/core/db_deps.h"
+#include "db/ingest/ingest_rules.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "db/jobs/file_cleaner.h"
@@ -52,11 +53,11 @@ class Ingester {
            Backpressure& backpressure)
       : deps_(deps), core_(core), backpressure_(backpressure) {}
 
-  // As DB::IngestExternalFiles. `uses_write_times`: see IngestPart.
+  // As DB::IngestExternalFiles.
   absl::Status Ingest(
       const IngestOptions& options,
       std::span<const std::pair<ColumnFamily, std::string>> files,
-      bool uses_write_times = false);
+      const IngestRules& rules = {});
 
  private:
   const IngesterDeps deps_;

@@ -67,6 +67,8 @@ class UpdateFeed final : public UpdateIterator {
     });
   }
 
+  void ShowBatchesWithoutChanges() { shows_all_batches_ = true; }
+
  private:
   // What a log has for the feed.
   enum class Content { kNext, kLater, kGone, kUnfinished, kNothing };
@@ -150,6 +152,8 @@ class UpdateFeed final : public UpdateIterator {
     for (; restart_ < listing_.restarts.size(); ++restart_) {
       const LogFile& log = listing_.restarts[restart_];
       if (next_ <= log.base - log.abandoned) break;
+      // The earlier logs may end with batches that have no changes.
+      if (shows_all_batches_ && log.abandoned == 0) continue;
       if (log.number > log_) {
         tail_.reset();
         log_ = log.number;
@@ -177,7 +181,9 @@ class UpdateFeed final : public UpdateIterator {
         BatchReader::Open(record.payload);
     if (!reader.ok()) return BatchError(reader.status());
     const SequenceNumber end = record.ordinal + reader->count();
-    if (end <= next_) {
+    const bool is_shown = shows_all_batches_ && record.ordinal == next_ &&
+                          !IsIngestMarker(record.payload);
+    if (end <= next_ && !is_shown) {
       tail_->Advance();
       return false;
     }
@@ -295,6 +301,7 @@ class UpdateFeed final : public UpdateIterator {
   const OpenMark mark_;
   SequenceNumber next_;          // The first one that was not given out.
   std::optional<Update> first_;  // What Start has found.
+  bool shows_all_batches_ = false;
   // The current log. Without a tail it is the first one from this number on.
   uint64_t log_ = 0;
   std::unique_ptr<LogReader> tail_;
@@ -323,6 +330,10 @@ absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
                                            std::max<uint64_t>(sequence, 1));
   LISSOM_RETURN_IF_ERROR(feed->Start());
   return std::unique_ptr<UpdateIterator>(std::move(feed));
+}
+
+void ShowBatchesWithoutChanges(UpdateIterator& feed) {
+  static_cast<UpdateFeed&>(feed).ShowBatchesWithoutChanges();
 }
 
 }  // namespace lissom

@@ -48,6 +48,12 @@ struct UpdateFeedDeps {               // Everything that a feed may touch.
 absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
     UpdateFeedDeps deps, uint64_t sequence);
 
+// Makes a feed of NewUpdateIterator also return the batches without changes
+// that follow its first update, because they may have log data. Such a batch
+// has the sequence number of the next change, and is returned only when that
+// change exists.
+void ShowBatchesWithoutChanges(UpdateIterator& feed);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_READ_ONLY_UPDATE_FEED_H_

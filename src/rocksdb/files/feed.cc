@@ -6,20 +6,25 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/time/time.h"
+#include "db/bindings.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/timestamps/version_writes.h"
 #include "src/rocksdb/written.h"
+#include "util/coding.h"
+#include "util/write_times.h"
 
 namespace lissom::rocksdb_c {
 namespace {
 
-// Copies a batch of lissom into one of RocksDB, which has no times of expiry.
+// Copies a batch of lissom into one of RocksDB, which has no expiry times. In
+// a database with a TTL, each of RocksDB's values ends with its write time.
 class BatchCopier final : public WriteBatch::Handler {
  public:
   using Bytes = std::string_view;
 
-  BatchCopier(const FamilyList& families, Batch& copy)
-      : families_(families), copy_(copy) {}
+  BatchCopier(const rocksdb_t& database, Batch& copy)
+      : database_(database), copy_(copy) {}
 
   // Returns whether the batch was written by a History, and not by the program.
   bool is_internal() const { return is_internal_; }
@@ -27,12 +32,18 @@ class BatchCopier final : public WriteBatch::Handler {
   absl::Status Put(Bytes key, Bytes value) override {
     return PutCF(0, key, value);
   }
-  absl::Status PutWithExpiry(Bytes key, Bytes value, absl::Time) override {
-    return PutCF(0, key, value);
+  absl::Status PutWithExpiry(Bytes key, Bytes value,
+                             absl::Time expiry) override {
+    return PutWithExpiryCF(0, key, value, expiry);
   }
   absl::Status PutWithExpiryCF(uint32_t family, Bytes key, Bytes value,
-                               absl::Time) override {
-    return PutCF(family, key, value);
+                               absl::Time expiry) override {
+    const int64_t time =
+        WriteTimeOf(static_cast<uint64_t>(absl::ToUnixMicros(expiry)));
+    if (!database_.is_ttl_db || time < 0) return PutCF(family, key, value);
+    std::string with_time(value);
+    AppendFixed32(&with_time, static_cast<uint32_t>(time));
+    return Add({Record::Kind::kPut, family, key, with_time});
   }
   absl::Status Delete(Bytes key) override { return DeleteCF(0, key); }
   absl::Status DeleteRange(Bytes begin, Bytes end) override {
@@ -42,7 +53,7 @@ class BatchCopier final : public WriteBatch::Handler {
     return MergeCF(0, key, operand);
   }
   absl::Status PutCF(uint32_t family, Bytes key, Bytes value) override {
-    return Add({Record::Kind::kPut, family, key, value});
+    return AddWithoutWriteTime({Record::Kind::kPut, family, key, value});
   }
   absl::Status DeleteCF(uint32_t family, Bytes key) override {
     return Add({Record::Kind::kDelete, family, key});
@@ -51,16 +62,22 @@ class BatchCopier final : public WriteBatch::Handler {
     return Add({Record::Kind::kDeleteRange, family, begin, end});
   }
   absl::Status MergeCF(uint32_t family, Bytes key, Bytes operand) override {
-    return Add({Record::Kind::kMerge, family, key, operand});
+    return AddWithoutWriteTime({Record::Kind::kMerge, family, key, operand});
   }
   absl::Status LogData(Bytes data) override {
     return Add({Record::Kind::kLogData, 0, data});
   }
 
  private:
+  absl::Status AddWithoutWriteTime(const Record& record) {
+    if (!database_.is_ttl_db) return Add(record);
+    return absl::UnimplementedError(
+        "get_updates_since for a value without a write time in a database with "
+        "a TTL");
+  }
   absl::Status Add(const Record& record) {
     if (record.kind == Record::Kind::kLogData ||
-        !families_.HasTimestamps(record.family)) {
+        !database_.families.HasTimestamps(record.family)) {
       copy_.Add(record);
     } else if (const std::optional<Record> version = RecordOfVersion(record)) {
       copy_.Add(*version);
@@ -70,7 +87,7 @@ class BatchCopier final : public WriteBatch::Handler {
     return absl::OkStatus();
   }
 
-  const FamilyList& families_;
+  const rocksdb_t& database_;
   Batch& copy_;
   bool is_internal_ = false;
 };
@@ -90,6 +107,7 @@ rocksdb_wal_iterator_t* GetUpdatesSince(rocksdb_t* handle, uint64_t sequence,
   feed->database = handle;
   feed->updates =
       Check(handle->db->GetUpdatesSince(std::max<uint64_t>(sequence, 1)));
+  bindings::ShowBatchesWithoutChanges(*feed->updates);
   WalIterNext(feed.get());
   return feed.release();
 }
@@ -109,9 +127,11 @@ void WalIterNext(rocksdb_wal_iterator_t* feed) {
     }
     if (update.kind != Update::Kind::kBatch) continue;
     Batch batch;
-    BatchCopier copier(feed->database->families, batch);
+    BatchCopier copier(*feed->database, batch);
     Check(update.batch.Iterate(&copier));
-    if (copier.is_internal()) continue;
+    if (copier.is_internal() || batch.bytes().size() == Batch::kHeaderBytes) {
+      continue;
+    }
     batch.set_sequence(update.first_sequence);
     feed->sequence = update.first_sequence;
     feed->batch = std::move(batch);

@@ -13,30 +13,26 @@
 namespace lissom::rocksdb_c {
 namespace {
 
-// With some options RocksDB fails if the files overlap other keys.
-void CheckOverlaps(const rocksdb_ingestexternalfileoptions_t& options, DB& db,
-                   const ColumnFamily& family,
-                   const std::vector<std::string>& paths) {
-  if (options.allow_blocking_flush != 0 && options.allow_global_seqno != 0 &&
-      options.fail_if_not_bottommost_level == 0) {
-    return;
-  }
-  const bindings::Overlaps overlaps =
-      Check(bindings::OverlapsOf(db, family, paths));
+// With some options RocksDB fails if the files overlap other keys. Returns the
+// text of its error, or null.
+const char* ErrorForOverlaps(const rocksdb_ingestexternalfileoptions_t& options,
+                             const IngestOverlaps& overlaps) {
   if (overlaps.memtables && options.allow_blocking_flush == 0) {
-    Reject("External file requires flush, but allow_blocking_flush is off");
+    return "Invalid argument: External file requires flush, but "
+           "allow_blocking_flush is off";
   }
-  if (!overlaps.each_other && !overlaps.memtables && !overlaps.tables) return;
+  if (!overlaps.each_other && !overlaps.memtables && !overlaps.tables) {
+    return nullptr;
+  }
   if (options.fail_if_not_bottommost_level != 0) {
-    throw Error(
-        "Operation failed. Try again.: Files cannot be ingested to Lmax, "
-        "because they overlap other keys");
+    return "Operation failed. Try again.: Files cannot be ingested to Lmax, "
+           "because they overlap other keys";
   }
   if (options.allow_global_seqno == 0) {
-    Reject(
-        "Global seqno is required, but disabled: the files overlap other keys, "
-        "and allow_global_seqno is off");
+    return "Invalid argument: Global seqno is required, but disabled: the "
+           "files overlap other keys, and allow_global_seqno is off";
   }
+  return nullptr;
 }
 
 }  // namespace
@@ -105,12 +101,20 @@ void IngestExternalFileCf(rocksdb_t* handle,
     files[i] = {handle->HandleOf(family), paths[i]};
   }
   if (handle->file_manager != nullptr) handle->file_manager->CheckSpace();
-  DB& db = *handle->db;
-  CheckOverlaps(*options, db, handle->HandleOf(family), {paths, paths + count});
   handle->ExpectFlush(family, FlushReason::kIngestion);
-  const IngestOptions how = {.move_files = options->move_files != 0};
-  Check(handle->is_ttl_db ? bindings::IngestWithWriteTimes(db, how, files)
-                          : db.IngestExternalFiles(how, files));
+  const char* error = nullptr;
+  IngestRules rules = {.uses_write_times = handle->is_ttl_db};
+  if (options->allow_blocking_flush == 0 || options->allow_global_seqno == 0 ||
+      options->fail_if_not_bottommost_level != 0) {
+    rules.check_overlaps = [&](const IngestOverlaps& overlaps) {
+      error = ErrorForOverlaps(*options, overlaps);
+      return error == nullptr ? absl::OkStatus() : absl::AbortedError(error);
+    };
+  }
+  const absl::Status status = bindings::Ingest(
+      *handle->db, {.move_files = options->move_files != 0}, files, rules);
+  if (error != nullptr) throw Error(error);
+  Check(status);
   handle->NoteNewTables();
   handle->AwaitListeners();
 }

@@ -117,15 +117,24 @@ void DeleteFileInRangeCf(rocksdb_t* handle,
   DeleteTablesIn(handle, family, begin, end, /*includes_end=*/true);
 }
 
-// RocksDB's function does not report errors either.
+// The function cannot return an error, so an unsupported call makes all later
+// reads and writes fail.
 void DeleteFile(rocksdb_t* handle, const char* name) {
   std::string_view wanted = name;
   if (wanted.starts_with('/')) wanted.remove_prefix(1);
   for (const auto& family : handle->families.All()) {
-    if (family->options.order.has_timestamps) continue;
-    DeleteTables(*handle, *family, [&](const LiveTable& table) {
-      return table.file_name == wanted;
-    });
+    if (!family->options.order.has_timestamps) {
+      DeleteTables(*handle, *family, [&](const LiveTable& table) {
+        return table.file_name == wanted;
+      });
+    } else if (TablesOfFamily(*handle->db, *family)
+                   .contains(std::string(wanted))) {
+      const char* no_error = nullptr;
+      handle->refusal->compare_exchange_strong(
+          no_error,
+          "Not implemented: delete_file in a column family with timestamps. "
+          "Close the database, and open it again");
+    }
   }
 }
 

@@ -75,6 +75,19 @@ std::stop_token ManualCompactions::Token() const {
   return source_.get_token();
 }
 
+std::atomic<int64_t>& TransactionRegistry::LockCountOf(uint32_t family) {
+  const MutexLock lock(mu);
+  return locks[family];
+}
+
+void TransactionRegistry::CheckLockLimit(uint32_t family, size_t keys) {
+  if (max_locks > 0 &&
+      std::cmp_greater(keys, max_locks - LockCountOf(family))) {
+    throw Error(
+        "Operation aborted: Failed to acquire lock due to max_num_locks limit");
+  }
+}
+
 absl::Duration TimeoutOf(int64_t milliseconds) {
   // Not infinite, which would make a plain write give up after ten seconds.
   constexpr absl::Duration kYears = absl::Hours(24 * 365 * 10);

@@ -67,6 +67,11 @@ class ManualCompactions {
 
 // What the transactions of a database with locks share.
 struct TransactionRegistry {
+  std::atomic<int64_t>& LockCountOf(uint32_t family);
+  // Throws if `keys` more locks would exceed max_locks. As in RocksDB, calls
+  // that run at the same time may exceed the limit together.
+  void CheckLockLimit(uint32_t family, size_t keys);
+
   int64_t max_locks = 0;  // In each column family. Not positive: no limit.
   Mutex mu;
   std::set<std::string> names ABSL_GUARDED_BY(mu);  // Of uncommitted ones.
@@ -141,6 +146,8 @@ struct rocksdb_t {
   bool has_transactions = false;
   // How long a plain write waits for locks. nullopt: there are none.
   std::optional<absl::Duration> lock_timeout;
+  // Null if there are no locks.
+  std::shared_ptr<lissom::rocksdb_c::TransactionRegistry> registry;
   // Writes must look at lock_timeout or at file_manager.
   bool has_write_rules = false;
   lissom::rocksdb_c::ManualCompactions manual_compactions;
@@ -165,8 +172,6 @@ struct rocksdb_t {
 
 struct rocksdb_transactiondb_t final : rocksdb_t {
   absl::Duration transaction_lock_timeout;
-  const std::shared_ptr<lissom::rocksdb_c::TransactionRegistry> registry =
-      std::make_shared<lissom::rocksdb_c::TransactionRegistry>();
 };
 
 struct rocksdb_optimistictransactiondb_t final : rocksdb_t {};

@@ -290,6 +290,7 @@ rocksdb_transactiondb_t* OpenWithLocks(
   handle->has_write_rules = true;
   handle->lock_timeout = TimeoutOf(locks.default_lock_timeout);
   handle->transaction_lock_timeout = TimeoutOf(locks.transaction_lock_timeout);
+  handle->registry = std::make_shared<TransactionRegistry>();
   handle->registry->max_locks = locks.max_num_locks;
   return OpenDatabase(request, /*needs_empty_log=*/false, std::move(handle));
 }

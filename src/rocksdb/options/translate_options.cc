@@ -183,7 +183,8 @@ uint64_t KeptLogBytes(const rocksdb_options_t& given) {
   return IsOfMachine(*given.files) ? kGiB * kMiB : kGiB;
 }
 
-// FIFO compaction deletes the oldest tables. Without a limit it keeps them all.
+// FIFO compaction deletes the oldest tables. It keeps them all only if it has
+// no limit, and the default of `ttl` is a limit of 30 days.
 void CheckCompactionStyle(const rocksdb_options_t& given) {
   constexpr uint64_t kNoLimit = kGiB * kMiB;
   if (given.compaction_style == rocksdb_level_compaction ||
@@ -197,8 +198,11 @@ void CheckCompactionStyle(const rocksdb_options_t& given) {
     return age != 0 && age < kDefaults.ttl;
   };
   if (given.compaction_style != rocksdb_fifo_compaction || limit < kNoLimit ||
-      is_set(given.ttl) || is_set(given.periodic_compaction_seconds)) {
-    Refuse("a compaction_style that is FIFO, with a limit on size or age");
+      given.ttl == kDefaults.ttl || is_set(given.ttl) ||
+      is_set(given.periodic_compaction_seconds)) {
+    Refuse(
+        "a compaction_style that is FIFO, with a limit on size or age. The "
+        "default ttl of 30 days is such a limit");
   }
 }
 

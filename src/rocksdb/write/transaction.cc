@@ -69,14 +69,7 @@ absl::Status ApplyTo(Transaction& transaction, const ColumnFamily& family,
   }
 }
 
-std::atomic<int64_t>& LockCountOf(TransactionRegistry& registry,
-                                  uint32_t family) {
-  const MutexLock lock(registry.mu);
-  return registry.locks[family];
-}
-
 // Returns lock(), which locks the key, or throws if max_num_locks forbids that.
-// As in RocksDB, calls that run at the same time may exceed the limit together.
 template <typename Lock>
 absl::Status WithinLockLimit(rocksdb_transaction_t& handle,
                              const ColumnFamily& family, std::string_view key,
@@ -84,15 +77,12 @@ absl::Status WithinLockLimit(rocksdb_transaction_t& handle,
   if (handle.registry == nullptr || handle.registry->max_locks <= 0) {
     return lock();
   }
-  std::atomic<int64_t>& count = LockCountOf(*handle.registry, family.id());
+  std::atomic<int64_t>& count = handle.registry->LockCountOf(family.id());
   const auto added =
       handle.counted.try_emplace({family.id(), std::string(key)}, &count);
   if (!added.second) return lock();
   absl::Cleanup forget = [&] { handle.counted.erase(added.first); };
-  if (count >= handle.registry->max_locks) {
-    throw Error(
-        "Operation aborted: Failed to acquire lock due to max_num_locks limit");
-  }
+  handle.registry->CheckLockLimit(family.id(), 1);
   absl::Status status = lock();
   if (status.ok() || absl::IsNotFound(status)) {
     ++count;

@@ -2,7 +2,10 @@
 #include "src/rocksdb/write/writes.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 
 #include "db/bindings.h"
@@ -33,11 +36,59 @@ absl::Status WriteBesideLocks(WriteOptions options, absl::Duration lock_timeout,
   }
 }
 
+// Collects the keys that RocksDB locks for the write of a batch.
+class KeyCollector final : public WriteBatch::Handler {
+ public:
+  using Bytes = std::string_view;
+
+  const std::map<uint32_t, std::set<std::string>>& keys_by_family() const {
+    return keys_;
+  }
+
+  absl::Status Put(Bytes key, Bytes) override { return Add(0, key); }
+  absl::Status Merge(Bytes key, Bytes) override { return Add(0, key); }
+  absl::Status Delete(Bytes key) override { return Add(0, key); }
+  absl::Status DeleteRange(Bytes, Bytes) override { return absl::OkStatus(); }
+  absl::Status PutCF(uint32_t family, Bytes key, Bytes) override {
+    return Add(family, key);
+  }
+  absl::Status MergeCF(uint32_t family, Bytes key, Bytes) override {
+    return Add(family, key);
+  }
+  absl::Status DeleteCF(uint32_t family, Bytes key) override {
+    return Add(family, key);
+  }
+  absl::Status DeleteRangeCF(uint32_t, Bytes, Bytes) override {
+    return absl::OkStatus();
+  }
+
+ private:
+  absl::Status Add(uint32_t family, Bytes key) {
+    keys_[family].emplace(key);
+    return absl::OkStatus();
+  }
+
+  std::map<uint32_t, std::set<std::string>> keys_;
+};
+
+[[gnu::noinline]] void CheckLockLimit(TransactionRegistry& registry,
+                                      const WriteBatch& batch) {
+  if (registry.max_locks <= 0) return;
+  KeyCollector collector;
+  Check(batch.Iterate(&collector));
+  for (const auto& [family, keys] : collector.keys_by_family()) {
+    registry.CheckLockLimit(family, keys.size());
+  }
+}
+
 template <typename Write>
 [[gnu::noinline]] void WriteByRules(
     const rocksdb_t& handle, const rocksdb_writeoptions_t& options,
     const rocksdb_column_family_handle_t* family, bool needs_space,
-    Write write) {
+    bool locks_key, Write write) {
+  if (locks_key && handle.registry != nullptr) {
+    handle.registry->CheckLockLimit(handle.HandleOf(family).id(), 1);
+  }
   if (needs_space && handle.file_manager != nullptr) {
     handle.file_manager->CheckSpace(!options.ready.no_slowdown);
   }
@@ -54,13 +105,14 @@ template <typename Write>
 }
 
 // Only deletes are accepted without space below the limit of a FileManager.
-template <bool kNeedsSpace, typename Write>
+// kLocksKey: the write has one key, which counts towards max_num_locks.
+template <bool kNeedsSpace, bool kLocksKey = true, typename Write>
 void WriteTo(rocksdb_t& handle, const rocksdb_writeoptions_t& options,
              const rocksdb_column_family_handle_t* family, Write write) {
   handle.CheckRefusal();
   if (handle.has_write_rules ||
       (family != nullptr && options.ignore_missing_column_families != 0)) {
-    WriteByRules(handle, options, family, kNeedsSpace, write);
+    WriteByRules(handle, options, family, kNeedsSpace, kLocksKey, write);
   } else {
     Check(write(options.ready));
   }
@@ -162,9 +214,11 @@ void DeleteRangeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
   }
   handle->OrderOf(family).TryKey(begin);
   handle->OrderOf(family).TryKey(end);
-  WriteTo<false>(*handle, *options, family, [=](const WriteOptions& write) {
-    return handle->db->DeleteRange(write, handle->HandleOf(family), begin, end);
-  });
+  WriteTo<false, false>(*handle, *options, family,
+                        [=](const WriteOptions& write) {
+                          return handle->db->DeleteRange(
+                              write, handle->HandleOf(family), begin, end);
+                        });
 }
 
 void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
@@ -183,12 +237,15 @@ void MergeCf(rocksdb_t* handle, const rocksdb_writeoptions_t* options,
 uint64_t WriteTranslated(rocksdb_t& handle,
                          const rocksdb_writeoptions_t& options,
                          WriteBatch& batch) {
+  if (handle.registry != nullptr) CheckLockLimit(*handle.registry, batch);
   uint64_t sequence = 0;
-  WriteTo<false>(handle, options, nullptr, [&](const WriteOptions& write) {
-    // Beside locks, the write may be tried again.
-    const bool may_release = !handle.lock_timeout.has_value();
-    return bindings::Write(*handle.db, write, batch, may_release, &sequence);
-  });
+  WriteTo<false, false>(
+      handle, options, nullptr, [&](const WriteOptions& write) {
+        // Beside locks, the write may be tried again.
+        const bool may_release = !handle.lock_timeout.has_value();
+        return bindings::Write(*handle.db, write, batch, may_release,
+                               &sequence);
+      });
   return sequence;
 }
 

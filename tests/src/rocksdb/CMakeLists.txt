@@ -1,4 +1,4 @@
-lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts)
+lissom_test(functions_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(transaction_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(durability_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(saved_options_test THREADS DEPS lissom::rocksdb_parts)

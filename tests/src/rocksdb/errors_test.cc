@@ -266,6 +266,8 @@ TEST_F(CErrors, FifoIsAcceptedIfItDeletesNothing) {
                                                            UINT64_MAX);
   rocksdb_options_set_fifo_compaction_options(options_, fifo.get());
   rocksdb_options_set_compaction_style(options_, rocksdb_fifo_compaction);
+  EXPECT_THAT(Open(), Refuses("default ttl"));
+  rocksdb_options_set_ttl(options_, 0);
   EXPECT_EQ(Open(), "");
   rocksdb_options_set_ttl(options_, 60);
   EXPECT_THAT(Open(), Refuses("FIFO"));

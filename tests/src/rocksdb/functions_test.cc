@@ -17,6 +17,7 @@
 #include "src/rocksdb/options/translate_options.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/temporary_directory.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom::functions_test {
 namespace {
@@ -575,6 +576,29 @@ TEST_F(CFunctions, AnIngestionFailsWhereRocksDbRejectsIt) {
   EXPECT_EQ(Get("k"), "not flushed");
 }
 
+TEST_F(CFunctions, AnIngestionThatMustNotOverlapSeesAConcurrentWrite) {
+  ASSERT_EQ(Open(), "");
+  const std::string file = path_ + ".file";
+  const char* const name = file.c_str();
+  const auto writer = Owned(rocksdb_sstfilewriter_create(nullptr, options_),
+                            rocksdb_sstfilewriter_destroy);
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_open, writer.get(), name), "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_put, writer.get(), "k", 1, "file", 4),
+            "");
+  ASSERT_EQ(ErrorOf(rocksdb_sstfilewriter_finish, writer.get()), "");
+  const auto how = Owned(rocksdb_ingestexternalfileoptions_create(),
+                         rocksdb_ingestexternalfileoptions_destroy);
+  rocksdb_ingestexternalfileoptions_set_allow_global_seqno(how.get(), 0);
+  rocksdb_ingestexternalfileoptions_set_move_files(how.get(), 1);
+  SyncPoints::Set("Ingester:Staged", [&] { EXPECT_EQ(Put("k", "put"), ""); });
+  EXPECT_THAT(ErrorOf(rocksdb_ingest_external_file, db_, &name, 1, how.get()),
+              StartsWith("Invalid argument: Global seqno is required"));
+  SyncPoints::ClearAll();
+  EXPECT_EQ(Get("k"), "put");
+  EXPECT_TRUE(std::filesystem::exists(file));
+  EXPECT_EQ(Put("later", ""), "");
+}
+
 TEST_F(CFunctions, EachBatchGetsItsSequenceNumberBesideOtherWriters) {
   constexpr size_t kThreads = 4;
   constexpr size_t kBatches = 5000;
@@ -805,6 +829,37 @@ TEST_F(CFunctions, AFeedPassesTheSequenceNumbersOfFamilies) {
   EXPECT_EQ(Since(2), "3 ");
   ASSERT_EQ(OpenWith({"k"}), "");
   EXPECT_EQ(Since(2), "3 5 ");
+}
+
+// As in RocksDB, such a batch has the sequence number of the next change, and a
+// feed neither begins nor ends with it.
+TEST_F(CFunctions, AFeedReturnsTheBatchesThatHaveOnlyLogData) {
+  const auto batch =
+      Owned(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
+  rocksdb_writebatch_put_log_data(batch.get(), "note", 4);
+  const auto note = [&] {
+    return ErrorOf(rocksdb_write, db_, write_, batch.get());
+  };
+  rocksdb_options_set_WAL_size_limit_MB(options_, 1);
+  ASSERT_EQ(OpenWith({"a"}), "");
+  ASSERT_EQ(note(), "");
+  EXPECT_EQ(Since(1), "1 ");
+  ASSERT_EQ(Flush(), "");
+  ASSERT_EQ(note(), "");
+  ASSERT_EQ(Put("b", ""), "");
+  EXPECT_EQ(Since(1), "1 2 2 2 ");
+  EXPECT_EQ(Since(2), "2 ");
+  ASSERT_EQ(note(), "");
+  ASSERT_EQ(OpenWith({"c"}), "");
+  EXPECT_EQ(Since(2), "2 3 3 ");
+  const auto feed = Owned(rocksdb_get_updates_since(db_, 2, nullptr, nullptr),
+                          rocksdb_wal_iter_destroy);
+  rocksdb_wal_iter_next(feed.get());
+  const auto found = Owned(rocksdb_wal_iter_get_batch(feed.get(), nullptr),
+                           rocksdb_writebatch_destroy);
+  size_t size = 0;
+  const char* const bytes = rocksdb_writebatch_data(found.get(), &size);
+  EXPECT_THAT(std::string(bytes, size), EndsWith("note"));
 }
 
 TEST_F(CFunctions, ADatabaseInMemoryTouchesNoFile) {

@@ -600,6 +600,19 @@ TEST_F(Timestamps, ExportImportAndCompactFilesAreRefused) {
               Refuses("compact_files in a column family with timestamps"));
 }
 
+TEST_F(Timestamps, DeleteFileMakesTheNextCallFail) {
+  Write("k", 1, "v");
+  ASSERT_EQ(store_.Flush(), "");
+  rocksdb_delete_file(store_.db, "/999999.sst");
+  Write("k", 2, "v");
+  const auto files =
+      Owned(rocksdb_livefiles(store_.db), rocksdb_livefiles_destroy);
+  rocksdb_delete_file(store_.db, rocksdb_livefiles_name(files.get(), 0));
+  EXPECT_THAT(store_.Write("k", 3, "v"), Refuses("delete_file"));
+  ASSERT_EQ(store_.Open(), "");
+  Write("k", 3, "v");
+}
+
 TEST_F(Timestamps, UnsupportedOptionsAreRefusedByName) {
   const int ttls[] = {0, 60};
   EXPECT_THAT(store_.OpenWith(rocksdb_open_column_families_with_ttl, ttls),

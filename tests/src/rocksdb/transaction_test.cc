@@ -90,6 +90,32 @@ TEST_F(CLockingTransactions, ShareTheLimitOnLocksUntilTheyEnd) {
   EXPECT_EQ(Get("a") + Get("c") + Get("f"), "vabsentv");
 }
 
+TEST_F(CLockingTransactions, ShareTheLimitOnLocksWithPlainWrites) {
+  const auto is_over = HasSubstr("max_num_locks");
+  OpenWithLocks(2);
+  const auto write_batch = [&](const std::string& keys) {
+    const auto batch =
+        Owned(rocksdb_writebatch_create(), rocksdb_writebatch_destroy);
+    for (const char& key : keys) {
+      rocksdb_writebatch_put(batch.get(), &key, 1, "v", 1);
+    }
+    return ErrorOf(rocksdb_transactiondb_write, database_, write_, batch.get());
+  };
+  EXPECT_THAT(write_batch("xyz"), is_over);
+  EXPECT_EQ(write_batch("xyx"), "");
+  const auto transaction = Begin();
+  EXPECT_EQ(PutIn(transaction, "a"), "");
+  EXPECT_THAT(write_batch("xz"), is_over);
+  EXPECT_EQ(Put("x", "new"), "");
+  EXPECT_EQ(PutIn(transaction, "b"), "");
+  EXPECT_THAT(Put("z", "v"), is_over);
+  EXPECT_THAT(Delete("x"), is_over);
+  EXPECT_EQ(write_batch(""), "");
+  EXPECT_EQ(Commit(transaction), "");
+  EXPECT_EQ(Delete("y"), "");
+  EXPECT_EQ(Get("x") + Get("y") + Get("z"), "newabsentabsent");
+}
+
 TEST_F(CLockingTransactions, RejectOnlyTheChangesThatExceedTheirSize) {
   OpenWithLocks();
   rocksdb_transaction_options_set_max_write_batch_size(how_, 23);

@@ -262,5 +262,27 @@ TEST_F(CTtl, EachFamilyHasItsOwnTtlAndOperator) {
   }
 }
 
+TEST_F(CTtl, AFeedShowsTheWriteTimeAfterEachValue) {
+  ASSERT_EQ(OpenWithTtl(kHour), "");
+  ASSERT_EQ(Put("k", "value"), "");
+  const auto feed = Owned(rocksdb_get_updates_since(db_, 1, nullptr, nullptr),
+                          rocksdb_wal_iter_destroy);
+  const auto batch = Owned(rocksdb_wal_iter_get_batch(feed.get(), nullptr),
+                           rocksdb_writebatch_destroy);
+  size_t size = 0;
+  const char* const bytes = rocksdb_writebatch_data(batch.get(), &size);
+  ASSERT_THAT(std::string(bytes, size - 4), testing::EndsWith("value"));
+  const int64_t time = DecodeFixed32(bytes + size - 4);
+  EXPECT_GE(time, now_ - 1);
+  EXPECT_LE(time, absl::ToUnixSeconds(absl::Now()));
+}
+
+TEST_F(CTtl, AFeedFailsAtAValueWithoutAWriteTime) {
+  rocksdb_options_set_uint64add_merge_operator(options_);
+  ASSERT_EQ(OpenWithTtl(0), "");
+  ASSERT_EQ(Put("k", "value"), "");
+  EXPECT_THAT(Since(1), Refuses("without a write time"));
+}
+
 }  // namespace
 }  // namespace lissom::ttl_test
