@@ -36,8 +36,16 @@ int NumberOfWord(const std::string& word) {
   return c::ValueOfWord(word).value_or(-1);
 }
 
-void SaveOptions(rocksdb_t* db, const rocksdb_options_t* options) {
-  if (db->saved_options != nullptr) db->saved_options->SetDatabase(*options);
+void ChangeDatabaseOptions(rocksdb_t* db, const rocksdb_options_t* options) {
+  if (db->is_read_only) return;  // It has no WAL, and saves no options.
+  const MutexLock lock(db->options_mu);
+  const uint64_t wal_bytes =
+      c::TranslateDatabase(*options, {}, db->refusal).max_total_wal_size;
+  if (wal_bytes != c::Check(db->db->GetOptions()).max_total_wal_size) {
+    c::Check(db->db->SetOptions(
+        {{"max_total_wal_size", std::to_string(wal_bytes)}}));
+  }
+  db->saved_options->SetDatabase(*options);
 }
 
 Pairs PairsOf(rocksdb_options_t& options) {
@@ -74,7 +82,7 @@ const Natives kOptionsNatives("NativeOptions",
                               {Native<NewOptions>("create"),
                                Native<AssignText>("assign"),
                                Native<NumberOfWord>("numberOfWord"),
-                               Native<SaveOptions>("saveOptions"),
+                               Native<ChangeDatabaseOptions>("changeOptions"),
                                Native<LoadSavedOptions>("loadSaved"),
                                Native<Delete<rocksdb_options_t>>("free")});
 

@@ -35,6 +35,8 @@ final class Metadata {
     } catch (RocksDBException error) {
       throw new IllegalStateException(error);
     }
+    FileChecksums checksums = new FileChecksums(db);
+    tables.forEach(table -> table.checksums = checksums);
   }
 
   static List<LiveFileMetaData> liveTables(RocksDB db) {

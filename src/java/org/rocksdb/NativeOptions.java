@@ -56,12 +56,12 @@ final class NativeOptions {
     }
   }
 
-  /** Makes these the options that {@link OptionsUtil} loads for an open database. */
-  static void save(NativeHandle database, DBOptions options) throws RocksDBException {
+  /** Gives an open database these options, and saves them for {@link OptionsUtil}. */
+  static void change(NativeHandle database, DBOptions options) throws RocksDBException {
     try (Call call = Call.begin()) {
       long target = call.own(of(null, null));
       addValues(options, target);
-      saveOptions(call.use(database), target);
+      changeOptions(call.use(database), target);
     }
   }
 
@@ -142,7 +142,7 @@ final class NativeOptions {
 
   private static native long create();
 
-  private static native void saveOptions(long database, long options);
+  private static native void changeOptions(long database, long options);
 
   private static native void free(long options);
 

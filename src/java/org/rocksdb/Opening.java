@@ -78,6 +78,7 @@ final class Opening {
     NativeHandle opened = NativeHandle.of("database", openEngine(), Opening::free).striped();
     try {
       try {
+        db.isReadOnly = mode == Mode.READER || mode == Mode.READER_WITHOUT_LOG;
         db.attach(opened, path, options, new ColumnFamilyHandle(opened, defaultFamily, true));
         for (ColumnFamilyDescriptor family : families) {
           handles.add(new ColumnFamilyHandle(opened, family, false));

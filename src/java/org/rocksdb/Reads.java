@@ -79,7 +79,11 @@ final class Reads {
 
   List<byte[]> getAll(ReadOptions options, List<ColumnFamilyHandle> families, List<byte[]> keys)
       throws RocksDBException {
-    List<byte[]> values = readAll(options, families, keys);
+    return checkLimit(options, readAll(options, families, keys));
+  }
+
+  /** Returns the values, or throws if valueSizeSoftLimit excludes one of them. */
+  static List<byte[]> checkLimit(ReadOptions options, List<byte[]> values) throws RocksDBException {
     if (countWithinLimit(options, values) < values.size()) {
       throw new RocksDBException(OVER_LIMIT.getState(), OVER_LIMIT);
     }

@@ -24,6 +24,7 @@ public class RocksDB extends RocksObject {
   private Upkeep upkeep;
   private DatabaseProperties properties;
   String path;
+  boolean isReadOnly;
 
   /** The version of RocksDB whose API this jar implements. */
   public static class Version {
@@ -221,8 +222,8 @@ public class RocksDB extends RocksObject {
   }
 
   /**
-   * Records the new values, which have no other effect because they only tune RocksDB. A change to
-   * avoidFlushDuringShutdown is rejected.
+   * Applies maxTotalWalSize, and rejects a change of avoidFlushDuringShutdown. The other options
+   * only tune performance; their new values are saved, but do not affect the open database.
    */
   public void setDBOptions(MutableDBOptions options) throws RocksDBException {
     handle.checkOpen();
@@ -231,7 +232,7 @@ public class RocksDB extends RocksObject {
     if (changed.avoidFlushDuringShutdown() != dbOptions.avoidFlushDuringShutdown()) {
       throw Errors.notSupported("a new avoid_flush_during_shutdown for an open database");
     }
-    NativeOptions.save(handle, changed);
+    NativeOptions.change(handle, changed);
     options.applyTo(dbOptions);
   }
 

@@ -11,12 +11,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -291,5 +293,39 @@ class OptionEffectsTest {
     options.copy(new Options(database, families.get(0).getOptions()));
     assertEngineHas("write_buffer_size = 3000001");
     assertEquals("a,b", merged("a", "b"));
+  }
+
+  @Test
+  void aNewLimitOnTheWalTakesEffect() throws Exception {
+    try (RocksDB db = open("db")) {
+      db.setDBOptions(MutableDBOptions.builder().setMaxTotalWalSize(3 << 20).build());
+    }
+    String saved = Files.readString(directory.resolve("db/OPTIONS"));
+    assertTrue(saved.contains("max_total_wal_size = 3 MiB"), saved);
+  }
+
+  @Test
+  void filesHaveChecksumsIfTheWriterHasAFactoryForThem() throws Exception {
+    try (RocksDB db = open("plain")) {
+      fill(db);
+      assertArrayEquals(new byte[0], db.getLiveFilesMetaData().get(0).fileChecksum());
+    }
+    Properties properties = new Properties();
+    properties.put("create_if_missing", "true");
+    properties.put("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
+    Options summed =
+        new Options(DBOptions.getDBOptionsFromProps(properties), new ColumnFamilyOptions());
+    String path = directory.resolve("summed").toString();
+    try (RocksDB writer = RocksDB.open(summed, path)) {
+      fill(writer);
+      LiveFileMetaData table = writer.getLiveFilesMetaData().get(0);
+      CRC32C checksum = new CRC32C();
+      checksum.update(Files.readAllBytes(Path.of(path + table.fileName())));
+      byte[] expected = ByteBuffer.allocate(4).putInt((int) checksum.getValue()).array();
+      assertArrayEquals(expected, table.fileChecksum());
+      try (RocksDB reader = RocksDB.openReadOnly(path)) {
+        assertArrayEquals(expected, reader.getLiveFilesMetaData().get(0).fileChecksum());
+      }
+    }
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.rocksdb.Status.Code;
 
-/** These tests also pass on RocksDB 11.8. */
+/** Most of these tests also pass on RocksDB 11.8. */
 class TransactionTest extends TransactionFixture {
   @Test
   void staysWithinTheLimitsOnLocksAndOnItsSize() throws Exception {
@@ -34,6 +34,17 @@ class TransactionTest extends TransactionFixture {
       small.commit();
       assertEquals(6, limited.get(A).length);
     }
+  }
+
+  @Test
+  void onlyAMultiGetOfOneFamilyHasALimitOnItsSize() throws Exception {
+    put("a", "b");
+    ColumnFamilyHandle family = db.getDefaultColumnFamily();
+    List<byte[]> keys = List.of(A, B);
+    assertEquals(2, txn.multiGetAsList(read.setValueSizeSoftLimit(1), family, keys).size());
+    read.setValueSizeSoftLimit(0);
+    assertEquals("b", text(txn.multiGetAsList(read, keys).get(1)));
+    assertFails(Code.Aborted, () -> txn.multiGetAsList(read, family, keys));
   }
 
   @Test
