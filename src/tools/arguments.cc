@@ -15,7 +15,6 @@ class VerbsFormatter final : public CLI::Formatter {
  public:
   explicit VerbsFormatter(std::string_view closing_text)
       : closing_text_(closing_text) {
-    label("SUBCOMMAND", "VERB");
     label("Positionals", "Arguments");
   }
   // The usage line already marks required arguments: they have no brackets.

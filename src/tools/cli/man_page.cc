@@ -60,8 +60,8 @@ std::string ManPage(const ArgumentParser& parser, std::string_view version,
   std::string page = absl::StrCat(
       ".TH LISSOM 1 \"\" \"", Plain(version), "\" \"User Commands\"\n",
       ".SH NAME\nlissom \\- ", Paragraph(program.description()),
-      ".SH SYNOPSIS\n.B lissom\n.I VERB\n[\\fIarguments\\fR]\n",
-      ".SH DESCRIPTION\n", Lines(program.footer()), ".SH VERBS\n");
+      ".SH SYNOPSIS\n.B lissom\n.I SUBCOMMAND\n[\\fIarguments\\fR]\n",
+      ".SH DESCRIPTION\n", Lines(program.footer()), ".SH SUBCOMMANDS\n");
   for (const Arguments verb : parser.verbs()) DescribeVerb(verb, &page);
   return absl::StrCat(page, ".SH EXIT STATUS\n", Lines(exit_codes));
 }

@@ -49,7 +49,7 @@ void AddReport(Cli& cli) {
   auto flags = std::make_shared<Flags>();
   Arguments verb = cli.AddVerb(
       {.name = "report",
-       .what = "Draw the database as an HTML page.",
+       .what = "Write an HTML report on the database.",
        .footer = "The page shows the LSM tree and the history recorded in LOG. "
                  "It loads nothing and needs no script.",
        .family = true},

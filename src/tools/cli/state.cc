@@ -187,7 +187,7 @@ void AddStats(Cli& cli) {
 
 void AddShape(Cli& cli) {
   cli.AddVerb({.name = "shape",
-               .what = "Draw the tree: levels, tables, bytes, targets.",
+               .what = "Show the LSM tree: levels, tables, bytes, targets.",
                .family = true,
                .json = true},
               [&cli] { return Shape(cli); });

@@ -56,11 +56,11 @@ constexpr char kExamples[] =
     "  lissom get words lissom\n"
     "  lissom report words --html words.html\n"
     "\n"
-    "'lissom VERB --help' describes one verb.";
+    "'lissom SUBCOMMAND --help' describes one subcommand.";
 
 // This is also shown below the help of each verb.
 constexpr char kExitCodes[] =
-    "Exit codes: 0 done; 1 no such key; 2 the command is wrong; 3 an error\n"
+    "Exit codes: 0 done; 1 no such key; 2 invalid arguments; 3 an error\n"
     "(I/O, locked, no database, an invalid record); 4 the database is "
     "corrupt.\n"
     "Put '--' before arguments that begin with '-'.";
@@ -361,11 +361,11 @@ absl::Status Cli::CheckVerb(const std::vector<std::string>& arguments) const {
     }
     if (argument.starts_with("--db=")) continue;
     return UsageError(absl::StrCat(
-        argument.starts_with('-') ? "unknown flag before the verb: '"
-                                  : "there is no verb '",
-        Named(argument), "'; 'lissom --help' lists the verbs"));
+        argument.starts_with('-') ? "unknown flag before the subcommand: '"
+                                  : "there is no subcommand '",
+        Named(argument), "'; 'lissom --help' lists the subcommands"));
   }
-  return UsageError("no verb was given; 'lissom --help' lists them");
+  return UsageError("no subcommand was given; 'lissom --help' lists them");
 }
 
 absl::Status Cli::Parse(int argc, char** argv, bool* done) {
