@@ -39,11 +39,8 @@
 // a copy without `rejoin`, because the copy lacks writes that were
 // acknowledged.
 //
-// Pass the same options at every start. A server whose disk is not mounted
-// finds an empty directory. If `servers` or `join` is set, the other servers
-// then reject it. If neither is set, such a server starts a new cluster of its
-// own. When a cluster has grown from one server, you should therefore set that
-// first server's `join` to another server.
+// Pass the same options at every start, because a server whose disk is not
+// mounted may otherwise create a new cluster (docs/cluster/options.md).
 //
 // Get, Put and the other calls on strongly consistent keys (strong keys) give
 // these guarantees:
@@ -178,10 +175,9 @@ struct TlsOptions {
 struct ClusterOptions {
   // The address on which this server listens for the others: a numeric IP
   // address or localhost, and a port. If `advertise` is set, it may be 0.0.0.0
-  // or [::]. A cluster of one server may use port 0 to pick any free port. At
-  // feature level 2 or higher, a server may have a different address at each
-  // start. If all servers have moved, give them the new addresses in `servers`
-  // or `join`.
+  // or [::]. A cluster of one server may use port 0 to pick any free port. A
+  // server may have a different address at each start. If all servers have
+  // moved, give them the new addresses in `servers` or `join`.
   std::string address = "127.0.0.1:16379";
 
   // The addresses of all servers of a new cluster, including this one. There
@@ -282,9 +278,9 @@ struct ClusterOptions {
   // may also contain names. A name is resolved at each connection attempt.
   std::string advertise = {};
 
-  // Prevents the cluster's feature level from rising, so that its servers can
-  // be downgraded to the previous release. Newer features stay disabled in the
-  // meantime. A cluster that is created with this option starts at level 1.
+  // Keeps the cluster's feature level from rising above 5, the level of the
+  // previous release, so that servers of that release can still join. A cluster
+  // that is created or restored with this option starts at level 5.
   bool keep_level = false;
 
   // How often the cluster sweeps the partitions in which at least 5% of the
@@ -321,8 +317,7 @@ struct CallOptions {
   // A value for r and w: all copies of a key.
   static constexpr int kAll = -1;
   // A value for r and w: more than half of the copies in this server's data
-  // centre, or of all copies if that data centre has no copy. Calls that use it
-  // return kUnavailable below feature level 2.
+  // centre, or of all copies if that data centre has no copy.
   static constexpr int kLocalQuorum = -2;
   // Like kLocalQuorum, but more than half in each data centre that has a copy.
   static constexpr int kEachQuorum = -3;
@@ -468,22 +463,19 @@ class LISSOM_EXPORT Cluster final {
 
   // Puts a key that is deleted after `time_to_live`, measured by the clock of
   // the server that orders the key's writes. The time is rounded up to
-  // milliseconds. If it is infinite, this is a plain Put; otherwise it requires
-  // feature level 2.
+  // milliseconds. If it is infinite, this is a plain Put.
   // kInvalidArgument: the time is not positive, or exceeds a million years.
   absl::Status PutWithExpiry(std::string_view key, std::string_view value,
                              absl::Duration time_to_live,
                              const CallOptions& options = {});
   // Returns the time until the key expires, which is infinite if it never does.
-  // It requires feature level 2.
   // kNotFound: the key does not exist.
   absl::StatusOr<absl::Duration> TimeToLive(std::string_view key,
                                             const CallOptions& options = {});
 
   // Adds `amount` to the decimal number that is stored in the key, and returns
   // the sum. A missing key counts as 0. The key keeps its expiry. If you repeat
-  // the call after kUnknown, the amount may be added twice. Amounts other than
-  // 1 require feature level 2.
+  // the call after kUnknown, the amount may be added twice.
   // kFailedPrecondition: the value is not a decimal number, or the sum would
   // overflow.
   absl::StatusOr<int64_t> Increment(std::string_view key, int64_t amount = 1,
@@ -506,8 +498,7 @@ class LISSOM_EXPORT Cluster final {
   // the result of its last call is written. If it returns an error, nothing is
   // written, and Update returns that error.
   //
-  // Update requires feature level 2. After kUnknown, the change was applied
-  // once or not at all.
+  // After kUnknown, the change was applied once or not at all.
   // kFailedPrecondition: as for Get.
   // kInternal: `function` threw an exception.
   absl::Status Update(std::string_view key, const UpdateFunction& function,
@@ -609,7 +600,6 @@ class LISSOM_EXPORT Cluster final {
   // not be visited.
   // kUnavailable: for some keys, a majority of the servers did not answer, so
   // only some of the keys were visited.
-  // kFailedPrecondition: Scan requires feature level 2.
   absl::Status Scan(const std::function<bool(std::string_view key)>& visit,
                     const ScanOptions& options = {});
 
@@ -703,7 +693,6 @@ class LISSOM_EXPORT Cluster final {
   // kUnavailable: a server, a move of data or a backup prevents the sweep, and
   // the message names it; or the sweep did not finish within `timeout`, and may
   // still be running.
-  // kFailedPrecondition: the cluster is still at feature level 1.
   // kDataLoss, kCancelled: as for calls on keys.
   absl::Status Sweep(absl::Duration timeout = absl::Hours(1));
 
@@ -731,8 +720,7 @@ class LISSOM_EXPORT Cluster final {
   //
   // If some partitions have no majority without the server, it is replaced only
   // in the other partitions, and DescribeJson shows it as "leaving". Such a
-  // partial replacement is rejected if there are no other partitions, or at
-  // feature level 1.
+  // partial replacement is rejected if there are no other partitions.
   //
   // If the server is still running and is only cut off from the others,
   // programs that can reach it may read stale values from it when
@@ -754,8 +742,7 @@ class LISSOM_EXPORT Cluster final {
   // kInvalidArgument: `name` does not consist of at most 64 letters, digits,
   // '-', '_' and '.'.
   // kFailedPrecondition: no part was written, because a server is down or is
-  // rejecting writes, the name is in use, another backup is in progress, or the
-  // feature level is too low.
+  // rejecting writes, the name is in use, or another backup is in progress.
   // kAborted: a part is missing. The other parts are removed, which may take
   // another 10 seconds. The message names the server whose part is missing, and
   // any server that has kept its part.

@@ -153,7 +153,6 @@ std::vector<std::string> SeedsOfAllLayers() {
 
   Map map = CreatedMap(3);
   add(kMap, EncodeMap(map));
-  map.level = kSecondLevel;
   map.swept.assign(map.partitions.size(), 1);
   map.backup = "daily";
   map.backup_id = 5;

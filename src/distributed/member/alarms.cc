@@ -370,7 +370,6 @@ void DescribeHealing(const ClusterStatus& status,
                      std::vector<std::string>* texts) {
   for (const auto& [server, report] : LiveReports(status)) {
     if (!report.is_known) {
-      if (status.map->level < cluster::kSecondLevel) continue;
       texts->push_back(
           absl::StrCat("server ", server, " has not reported its state yet"));
     } else if (report.partitions_to_repair != 0) {

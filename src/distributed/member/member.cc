@@ -57,13 +57,11 @@ std::string DownText(cluster::ServerNumber server) {
                       " is down: start it, or use LISSOM REPLACE ", server);
 }
 
-// From the second level on a server with peers may move, but not to a port that
-// changes with each start.
+// A server with peers may move, but not to a port that changes with each start.
 absl::Status CheckIsAlone(DB& db, const std::string& address) {
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const cluster::Map> map,
                           ReadMap(db));
-  if (map == nullptr || map->cluster == 0 ||
-      map->level < cluster::kSecondLevel || map->CountServers() == 1) {
+  if (map == nullptr || map->cluster == 0 || map->CountServers() == 1) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(

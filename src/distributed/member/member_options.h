@@ -34,8 +34,7 @@ struct MemberOptions {
   // the same list in the same order. Empty: use the list stored in the
   // directory; if the directory is new and `join` is empty, too, this server is
   // a cluster of its own. Once the cluster exists, the list may name either its
-  // first servers or its current ones, from the second feature level on also at
-  // new addresses.
+  // first servers or its current ones, also at new addresses.
   std::vector<std::string> servers;
   // How many servers keep each key once the cluster is large enough (1, 3, 5 or
   // 7), and into how many partitions the keys are divided (a power of two, 64

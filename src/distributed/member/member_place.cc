@@ -1,6 +1,5 @@
 #include "src/distributed/member/member_place.h"
 
-#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
@@ -19,11 +18,11 @@ namespace {
 
 using Addresses = std::vector<std::string>;
 
-// `with_gone` says whether to include the servers that are gone.
-Addresses AddressesOf(const cluster::Map& map, bool with_gone) {
+// Leaves out the servers that are gone.
+Addresses AddressesOf(const cluster::Map& map) {
   Addresses addresses;
   for (const cluster::Server& server : map.servers) {
-    if (with_gone || map.Find(server.number) != nullptr) {
+    if (map.Find(server.number) != nullptr) {
       addresses.push_back(server.address);
     }
   }
@@ -31,15 +30,10 @@ Addresses AddressesOf(const cluster::Map& map, bool with_gone) {
 }
 
 // Operators need not change the list when other servers join or leave. The only
-// server of a cluster may have any address, and from the second level on all
-// may have moved.
+// server of a cluster may have any address, and all servers may have moved.
 bool IsListOf(const cluster::Map& map, const Addresses& list) {
-  const Addresses present = AddressesOf(map, /*with_gone=*/false);
-  if (list == present || (list.size() == 1 && present.size() == 1)) return true;
-  const Addresses all = AddressesOf(map, /*with_gone=*/true);
-  return list.size() > 1 && list.size() <= all.size() &&
-         (map.level >= cluster::kSecondLevel ||
-          std::equal(list.begin(), list.end(), all.begin()));
+  return list.size() == 1 ? map.CountServers() == 1
+                          : list.size() <= map.servers.size();
 }
 
 absl::Status CheckAgreement(const MemberOptions& options,
@@ -47,11 +41,8 @@ absl::Status CheckAgreement(const MemberOptions& options,
   if (!options.servers.empty() && !IsListOf(map, options.servers)) {
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory belongs to a cluster of the servers ",
-        absl::StrJoin(AddressesOf(map, /*with_gone=*/false), ","),
-        ", and the list now is ", absl::StrJoin(options.servers, ","),
-        map.level < cluster::kSecondLevel
-            ? ". New addresses need feature level 2"
-            : ""));
+        absl::StrJoin(AddressesOf(map), ","), ", and the list now is ",
+        absl::StrJoin(options.servers, ",")));
   }
   const auto partitions = static_cast<int>(map.partitions.size());
   const int given_copies = options.copies.value_or(map.copies);
@@ -76,9 +67,8 @@ absl::StatusOr<cluster::Map> FirstMap(const MemberOptions& options,
                                       const cluster::Map* stored) {
   cluster::FixedMapOptions wanted = {.addresses = options.servers};
   if (wanted.addresses.empty()) {
-    wanted.addresses = stored == nullptr
-                           ? Addresses{options.advertised()}
-                           : AddressesOf(*stored, /*with_gone=*/false);
+    wanted.addresses = stored == nullptr ? Addresses{options.advertised()}
+                                         : AddressesOf(*stored);
   }
   // For another list of servers the stored number may be impossible.
   if (stored != nullptr && stored->servers.size() == wanted.addresses.size()) {

@@ -29,9 +29,9 @@ absl::Status KeepNumbers(const cluster::Map& old, const MemberOptions& options,
       old.level >= cluster::kSixthLevel ? old.eventual_db : options.eventual_db;
   target.eventual_db = number.value_or(cluster::kNoEventualDb);
   // Then the servers' options decide when the level rises, as in an upgrade.
-  if (!number.has_value()) target.level = cluster::kFifthLevel;
+  if (!number.has_value()) target.level = cluster::kMinLevel;
   if (!options.keep_level) return absl::OkStatus();
-  target.level = cluster::kFirstLevel;
+  target.level = cluster::kMinLevel;
   if (target.eventual_db == cluster::kNoEventualDb ||
       target.eventual_db ==
           options.eventual_db.value_or(cluster::kOldEventualDb)) {

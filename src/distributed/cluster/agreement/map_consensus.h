@@ -73,8 +73,7 @@ class MapConsensus {
   //
   // It uses round 0, in which voters answer without a promise. So it costs no
   // sync, and a client that polls cannot starve proposers. A real round follows
-  // only if a voter has accepted a map that stays undecided, or refuses, as
-  // those of releases up to 0.3.0 may.
+  // only if a voter has accepted a map that stays undecided.
   void Confirm(Time now, Output* output);
   // How many rounds of this server have found that no map after map() had been
   // decided when they began.

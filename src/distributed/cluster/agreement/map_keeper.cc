@@ -138,6 +138,7 @@ void MapKeeper::Withdraw(uint64_t request) {
 
 // Proposes the change of the first request until the map contains it.
 void MapKeeper::ServeRequests(Time now, Output* output) {
+  if (map()->level < kMinLevel) return;  // They wait for the rise.
   while (!requests_.empty() && !consensus_.proposing()) {
     Waiting& request = requests_.front();
     if (!request.confirmations.has_value()) {
@@ -181,6 +182,16 @@ void MapKeeper::Plan(Time now, const std::vector<ServerNumber>& down,
                      Output* output) {
   if (now < next_plan_ || consensus_.proposing()) return;
   next_plan_ = now + kInterval;
+  // Membership rejects the releases that do not know kMinLevel, so this rise
+  // needs no acceptances. To the protocols, such a server has missed a map.
+  if (map()->level < kMinLevel && Contains(map()->voters, options_.self)) {
+    const absl::StatusOr<Map> risen =
+        Apply(*map(), {.kind = MapChange::Kind::kRaiseLevel,
+                       .server = map()->servers.back().number,
+                       .level = kMinLevel});
+    if (risen.ok()) consensus_.Propose(*risen, now, output).IgnoreError();
+    return;
+  }
   if (FindPlanner(*map(), down) != options_.self) return;
   const std::optional<Map> next = NextMap(
       *map(),

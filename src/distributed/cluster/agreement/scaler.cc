@@ -203,7 +203,6 @@ std::optional<Scaler::Decision> Scaler::Decide(const View& view,
       std::ranges::any_of(FindLost(view, now), &Server::KeepsData) ||
       !WhyGrow(view, now).empty();
   servers_wanted_ = servers_in_use_ + (wants_more ? 1 : 0);
-  if (view.map.level < kSecondLevel) return std::nullopt;
   std::optional<Decision> decision = Choose(view, now);
   if (!decision.has_value()) return std::nullopt;
   decision->change.only_after = view.map.version;

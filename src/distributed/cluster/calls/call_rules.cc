@@ -120,18 +120,6 @@ absl::Status CannotListError() {
       "a server whose database takes no writes cannot list keys");
 }
 
-// Returns the part of the call that the first level does not have; null:
-// there is none.
-const char* PartOfSecondLevel(const Call& call) {
-  if (call.database > Database::kEventual) return "a database from 2 on";
-  if (call.kind > Call::Kind::kIncrement) return "this command";
-  if (HasToken(call)) return "this condition";
-  if (call.type != ValueType::kString) return "this type of value";
-  if (call.expiry_ms.has_value()) return "an expiry";
-  if (call.any_replica) return "a read from one replica";
-  return nullptr;
-}
-
 }  // namespace
 
 absl::Status CheckSize(const Call& call) {
@@ -168,19 +156,6 @@ absl::Status CheckForm(const Call& call, int copies) {
     return absl::InvalidArgumentError("the token is damaged");
   }
   return absl::OkStatus();
-}
-
-absl::Status CheckLevel(const Call& call, FeatureLevel level) {
-  if (level >= kSecondLevel) return absl::OkStatus();
-  const char* const part = PartOfSecondLevel(call);
-  if (part == nullptr) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      part, " needs feature level 2, which the cluster has not reached"));
-}
-
-absl::Status CheckCall(const Call& call, const Map& map) {
-  LISSOM_RETURN_IF_ERROR(CheckForm(call, map.copies));
-  return CheckLevel(call, map.level);
 }
 
 absl::StatusOr<Reply> Apply(const Call& call, KeyState& key,

@@ -23,12 +23,6 @@ absl::Status CheckSize(const Call& call);
 // Includes CheckSize and CheckEventual. kUnavailable: it is a kList.
 absl::Status CheckForm(const Call& call, int copies);
 
-// kFailedPrecondition: the call needs a higher feature level.
-absl::Status CheckLevel(const Call& call, FeatureLevel level);
-
-// CheckForm and CheckLevel.
-absl::Status CheckCall(const Call& call, const Map& map);
-
 // Whether its condition is kIfUntouched or kIfSame.
 inline bool HasToken(const Call& call) {
   return call.condition == Call::Condition::kIfUntouched ||

@@ -24,7 +24,7 @@ void ClientCalls::Begin(PartitionNumber partition, CallId id,
   pending.partition = partition;
   pending.call = request.call;
   pending.deadline = turn_.now + request.timeout;
-  absl::Status status = CheckCall(pending.call, *turn_.map);
+  absl::Status status = CheckForm(pending.call, turn_.map->copies);
   if (!status.ok()) return Finish(calls_.find(id), std::move(status));
   pending.expiry =
       turn_.timers.At(pending.deadline, [this, id] { Expire(id); });
@@ -197,8 +197,8 @@ void ClientCalls::Forward(CallId id) {
     TrySilentServer(to.server, pending);
     return Postpone(it);
   }
-  if (to.server != turn_.options.self && turn_.HasProbes() &&
-      IsStrong(pending.call.database) && !MayRepeat(pending)) {
+  if (to.server != turn_.options.self && IsStrong(pending.call.database) &&
+      !MayRepeat(pending)) {
     // The others may wait for a write with a token.
     if (!pending.was_held && !HasToken(pending.call) &&
         watch_.HoldsBack(pending.partition, to.server, id)) {
@@ -264,13 +264,10 @@ void ClientCalls::Resume(PartitionNumber partition) {
   for (const auto& each : waiting) Forward(each.second);
 }
 
-// The request changes nothing, whether it is answered or not.
 void ClientCalls::TrySilentServer(ServerNumber server,
                                   const PendingCall& pending) {
-  if (!turn_.ShouldTry(server, pending.partition)) return;
-  if (turn_.HasProbes()) return turn_.Ping(server, pending.partition);
-  turn_.Request(server, pending.partition, turn_.NextCall(),
-                Read{.key = pending.call.key, .ballot = {}});
+  if (turn_.ShouldTry(server, pending.partition))
+    turn_.Ping(server, pending.partition);
 }
 
 // This server coordinates reads of the eventual database itself, so they cannot

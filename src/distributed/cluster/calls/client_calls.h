@@ -60,7 +60,7 @@ class ClientCalls {
         find_coordinator_(std::move(find_coordinator)) {}
 
   // Answers the client's call `id`, at the latest when it times out. The answer
-  // is an error if CheckCall fails, or if the context is wrong.
+  // is an error if CheckForm fails, or if the context is wrong.
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
 
   // These take the response to a forwarded call. Unknown ids are ignored.

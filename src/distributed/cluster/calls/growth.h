@@ -14,9 +14,9 @@
 //
 // A read cannot repair a key at a full server. If a strong read needs that
 // server, it succeeds if the leader knows that a majority has stored the value.
-// Servers tell each other so from feature level 4 on, and forget it when they
-// restart. Otherwise, as after a write with an unknown outcome, the read may be
-// refused. The key can still be deleted.
+// Servers tell each other so, and forget it when they restart. Otherwise, as
+// after a write with an unknown outcome, the read may be refused. The key can
+// still be deleted.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_CALLS_GROWTH_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_CALLS_GROWTH_H_
 

@@ -1,5 +1,4 @@
-// LeaderRoutes chooses the server that gets a call on a strong key, from the
-// second feature level on.
+// LeaderRoutes chooses the server that gets a call on a strong key.
 //
 // A silent leader may have failed, or only the link to it. So this server asks
 // the other owners, as witnesses, whether they hear the leader:

@@ -125,11 +125,6 @@ bool Peers::ShouldTry(ServerNumber server, Time now) const {
   return it != peers_.end() && now - it->second.last_asked > kMinTimeout;
 }
 
-bool Peers::IsQuiet(ServerNumber server, Time now) const {
-  const auto it = peers_.find(server);
-  return it == peers_.end() || now - it->second.heard > TimeoutWith(it->second);
-}
-
 // --- One partition -----------------------------------------------------------
 
 const Peers::Part* Peers::FindPart(ServerNumber server,

@@ -59,9 +59,6 @@ class Peers {
   // Whether a silent server should be probed to see if it answers again.
   // Otherwise a server that shares no partition with it might never notice.
   bool ShouldTry(ServerNumber server, Time now) const;
-  // Whether nothing has come from `server` for the length of its timeout. The
-  // reason may be that it was not asked anything.
-  bool IsQuiet(ServerNumber server, Time now) const;
 
   // The other server may have more workers than this one, and only one of them
   // may hang. These functions are about the worker that has `partition`.

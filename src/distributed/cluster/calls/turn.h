@@ -71,8 +71,6 @@ class Turn {
   bool HasChanged(PartitionNumber number, const Map& before) const {
     return partition(number).epoch() != before.partitions[number].epoch();
   }
-  // Whether the cluster's level has probes and relays.
-  bool HasProbes() const { return map->level >= kSecondLevel; }
   // As in Peers, for the worker of `server` that has the partition.
   bool IsSilent(ServerNumber server, PartitionNumber number) const {
     return peers.IsSilent(server, number, now);
@@ -156,7 +154,7 @@ class Turn {
     if (to != options.self) {
       peers.Asked(to, now, BytesOf(body));
       // Only probes can clear a worker that is suspected by mistake.
-      if (HasProbes() && IsForCalls(body)) peers.AskedAbout(to, partition, now);
+      if (IsForCalls(body)) peers.AskedAbout(to, partition, now);
       const auto* const write = std::get_if<MergeRequest>(&body);
       if (write != nullptr && write->record != VersionedRecord() &&
           !this->partition(partition).IsOwner(options.self)) {
@@ -166,7 +164,7 @@ class Turn {
     Send(to, MessageOf(partition, call, now, std::move(body)),
          &output->requests);
   }
-  // Asks for a sign of life. Requires: HasProbes().
+  // Asks for a sign of life.
   void Ping(ServerNumber to, PartitionNumber partition) {
     Request(to, partition, NextCall(), Probe{.retires = retires});
   }

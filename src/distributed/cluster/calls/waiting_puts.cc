@@ -13,7 +13,7 @@ namespace lissom::cluster {
 // The copy on this server may be old. That only lets the wrong call wait.
 bool WaitingPuts::NeedsSpace(const Call& call) {
   if (call.only_reads() || call.kind == Call::Kind::kDelete ||
-      !CheckCall(call, *turn_.map).ok())
+      !CheckForm(call, turn_.map->copies).ok())
     return false;
   if (call.kind != Call::Kind::kWrite) return true;
   const absl::StatusOr<StrongRecord> record =

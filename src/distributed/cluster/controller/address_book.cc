@@ -62,7 +62,7 @@ std::string AddressBook::NextContact() {
     return IsOther(server) && !said_.contains(server.number) &&
            !offers_.contains(server.number);
   };
-  if (map_->level < kSecondLevel ||
+  if (map_->cluster == 0 ||
       std::none_of(servers_.begin(), servers_.end(), is_missing)) {
     return "";
   }
@@ -82,7 +82,7 @@ std::string AddressBook::NextContact() {
 // --- Handshakes --------------------------------------------------------------
 
 void AddressBook::AddOwnAddress(Hello* hello) const {
-  if (map_ == nullptr || map_->level < kSecondLevel) return;
+  if (map_ == nullptr || map_->cluster == 0) return;
   hello->address = options_.address;
   hello->is_waiting = is_waiting();
 }
@@ -182,7 +182,7 @@ void AddressBook::TakeRefusal(const absl::Status& why) {
 
 bool AddressBook::is_waiting() const {
   return !has_begun_ && !options_.address.empty() && map_ != nullptr &&
-         map_->level >= kSecondLevel &&
+         map_->cluster != 0 &&
          map_->servers[self_ - 1].address != options_.address;
 }
 

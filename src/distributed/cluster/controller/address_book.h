@@ -1,7 +1,7 @@
 // AddressBook knows where the other servers are. That is usually what the map
 // says. But a server may come back at another address, and it needs links to
-// the voters before it can change the map. So from feature level 2 on each
-// handshake has the address of its sender, which counts more than the map.
+// the voters before it can change the map. So each handshake has the address of
+// its sender, which counts more than the map.
 //
 //   starts at a new address --others accept it--> ready --Relocation--> map
 //

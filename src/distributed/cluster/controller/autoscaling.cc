@@ -13,9 +13,9 @@ void Autoscaling::Step(const Scaler::View& view, ServerNumber self) {
       scaler_.Decide(view, options_.clock->Monotonic());
   servers_wanted_.store(scaler_.servers_wanted());
   const Server* const own = view.map.Find(self);
-  if (view.map.level >= kSecondLevel && options_.spare_weight != 0 &&
-      own != nullptr && own->state == Server::State::kMember &&
-      own->weight == 0 && own->spare_weight != options_.spare_weight) {
+  if (options_.spare_weight != 0 && own != nullptr &&
+      own->state == Server::State::kMember && own->weight == 0 &&
+      own->spare_weight != options_.spare_weight) {
     Ask({.change = {.kind = MapChange::Kind::kMakeSpare,
                     .server = self,
                     .weight = options_.spare_weight},

@@ -18,16 +18,6 @@
 namespace lissom::cluster {
 namespace {
 
-std::vector<Server> OthersOf(const Map& map, ServerNumber self) {
-  std::vector<Server> others;
-  for (const Server& server : map.servers) {
-    if (server.number != self && server.state != Server::State::kGone) {
-      others.push_back(server);
-    }
-  }
-  return others;
-}
-
 // The control thread waits for such a disk, so it could not even end an
 // operator's request at its timeout.
 absl::Status CheckDiskAnswers(const HealthChecks& health) {
@@ -266,7 +256,7 @@ absl::Status Controller::StartWorkers() {
     options_.log->Log(
         LogLevel::kInfo,
         absl::StrCat("server ", self, " is ready, in a cluster of ",
-                     OthersOf(*map, self).size() + 1));
+                     map->CountServers()));
   });
   return absl::OkStatus();
 }
@@ -393,12 +383,8 @@ absl::Status Controller::StoreAndSend(
     const Map& map = *cluster_view_->map();
     const ServerNumber self = cluster_view_->self();
     if (!heartbeat_write_.ok()) sent.newest[self - 1] = 0;
-    if (map.level >= kSecondLevel) {
-      sent.reports = reports_.Next(self, OwnReport(map), sent.newest[self - 1],
-                                   options_.clock->Monotonic());
-    } else if (!heartbeat_write_.ok()) {
-      return heartbeat_write_;
-    }
+    sent.reports = reports_.Next(self, OwnReport(map), sent.newest[self - 1],
+                                 options_.clock->Monotonic());
   }
   for (const ServerNumber receiver : heartbeat.receivers) {
     Message message;
@@ -489,7 +475,7 @@ std::vector<ServerNumber> Controller::UnheardServers() const {
 ServerReport Controller::OwnReport(const Map& map) const {
   ServerReport report = meter_.Report();
   if (space_.is_full()) report.is_disk_full = true;
-  report.is_space_overdue = map.level >= kFourthLevel && space_.is_overdue();
+  report.is_space_overdue = space_.is_overdue();
   if (map.servers.size() == 1) report.partitions_to_repair = 0;
   return report;
 }
@@ -707,12 +693,11 @@ void Controller::Backup(const BackupRequest& request, Backups::Done done) {
 
 absl::Status Controller::CheckChange(const MapChange& change) const {
   LISSOM_RETURN_IF_ERROR(CheckDiskAnswers(health_));
-  if (ready()) {
-    LISSOM_RETURN_IF_ERROR(CheckSpaceFor(change, *map(), Reports()));
-    // A server with a full disk can be replaced while it runs.
-    if (space_.FullServers(self()).Contains(change.server))
-      return absl::OkStatus();
-  }
+  if (!ready()) return NotReadyError();
+  LISSOM_RETURN_IF_ERROR(CheckSpaceFor(change, *map(), Reports()));
+  // A server with a full disk can be replaced while it runs.
+  if (space_.FullServers(self()).Contains(change.server))
+    return absl::OkStatus();
   MutexLock lock(mu_);
   return cluster_view_->CheckChange(change, options_.clock->Monotonic());
 }

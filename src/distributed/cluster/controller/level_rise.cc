@@ -19,15 +19,12 @@ namespace lissom::cluster {
 namespace {
 
 // A request for a newer map, with the level in a field that such a request does
-// not use. Release 0.2.0 ignores that field. From the sixth level on, a space
-// and the number of the eventual database follow.
+// not use. A space and the number of the eventual database follow.
 Message AcceptanceOf(FeatureLevel level, int eventual_db, const Map& map) {
-  std::string text = absl::StrCat(level);
-  if (level >= kSixthLevel) absl::StrAppend(&text, " ", eventual_db);
   Message message;
   message.body = MapMessage{.kind = MapMessage::Kind::kAsk,
                             .version = map.version,
-                            .map = std::move(text)};
+                            .map = absl::StrCat(level, " ", eventual_db)};
   return message;
 }
 
@@ -100,6 +97,7 @@ absl::Status LevelRise::Step(const Map& map, ServerNumber self,
       std::exchange(next_step_, absl::InfiniteDuration());
   const Server* const own = map.Find(self);
   if (own == nullptr) return absl::OkStatus();
+  if (map.level < kMinLevel) return Accept(*own, kMinLevel);
   if (map.level == kMaxLevel || !HeldBackBy(map, self).empty()) {
     // A server that began at this level has not marked its directory yet.
     return Accept(*own, map.level);

@@ -12,6 +12,8 @@
 // or doubled. If a server goes back while others accept, the level stays, and
 // all go on working.
 //
+// A level below kMinLevel needs none of this, and MapKeeper raises it.
+//
 // The sixth level stores the number of the eventual database in the map. Each
 // server names the number that it has used in its acceptance, and the level
 // stays while they differ, because some clients would then see other keys.

@@ -44,8 +44,14 @@ absl::Status ImpossibleError(const std::string& who) {
 
 // Whether this version can work with the sender of `hello`. `has_map` says that
 // its map could be decoded.
-absl::Status CheckNotLater(const Hello& hello, bool has_map,
-                           const std::string& who) {
+absl::Status CheckRelease(const Hello& hello, bool has_map,
+                          const std::string& who) {
+  if (hello.levels.max < kMinLevel) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        who,
+        " runs a release of lissom before 0.6.0, which cannot be in a "
+        "cluster with this one. Upgrade that server"));
+  }
   if (hello.levels.min <= kMaxLevel &&
       (has_map || !absl::IsUnimplemented(DecodeMap(hello.map).status()))) {
     return absl::OkStatus();
@@ -103,7 +109,8 @@ absl::Status Membership::Adopt(std::shared_ptr<const Map> map) {
 
 LevelRange Membership::OwnLevels() const {
   if (!keep_level_) return {};
-  return {.offered = map_ == nullptr ? kFirstLevel : map_->level};
+  return {.offered =
+              map_ == nullptr ? kMinLevel : std::max(map_->level, kMinLevel)};
 }
 
 Hello Membership::OwnHello() const {
@@ -141,7 +148,7 @@ absl::Status Membership::Check(const Hello& hello, absl::Duration now) {
         " of the protocol, and server ", self_, " version ", Hello::kProtocol));
   }
   const std::shared_ptr<const Map> theirs = Decode(hello.map);
-  LISSOM_RETURN_IF_ERROR(CheckNotLater(hello, theirs != nullptr, who));
+  LISSOM_RETURN_IF_ERROR(CheckRelease(hello, theirs != nullptr, who));
   if (theirs == nullptr || hello.server == 0 ||
       hello.server > theirs->servers.size() || hello.directory == 0) {
     return ImpossibleError(who);
@@ -214,7 +221,7 @@ absl::Status Membership::CheckJoining(const Hello& hello) const {
     return ImpossibleError("a server that wants to join");
   }
   const std::string who = "the server that wants to join";
-  LISSOM_RETURN_IF_ERROR(CheckNotLater(hello, hello.map.empty(), who));
+  LISSOM_RETURN_IF_ERROR(CheckRelease(hello, hello.map.empty(), who));
   LISSOM_RETURN_IF_ERROR(CheckKnowsLevel(*map_, who, hello.levels.max));
   if (hello.map.empty()) return absl::OkStatus();
   const std::shared_ptr<const Map> theirs = Decode(hello.map);
@@ -277,7 +284,7 @@ absl::Status Membership::NoteHandshake(const Hello& hello, const Map& theirs,
   for (const LastHandshake& handshake : handshakes_) {
     if (now - handshake.when > kPresent) return absl::OkStatus();
     directories.push_back(handshake.directory);
-    level = std::min(level, std::max(handshake.offered, kFirstLevel));
+    level = std::min(level, std::max(handshake.offered, kMinLevel));
     founders.push_back(handshake.server);
   }
   Map list = *map_;

@@ -52,7 +52,7 @@ class Membership {
     // address. The servers of a cluster try a handshake every second, so such a
     // conflict shows soon. Later the server has data of its own.
     absl::Duration alone_until = -absl::InfiniteDuration();
-    bool keep_level = false;  // It offers no higher level than its map has.
+    bool keep_level = false;                        // See ClusterOptions.
     std::optional<int> eventual_db = std::nullopt;  // See NodeOptions.
   };
   explicit Membership(const Options& options);
@@ -97,7 +97,7 @@ class Membership {
     uint64_t directory = 0;
     absl::Duration when = -absl::InfiniteDuration();
     Server server = {};  // As its own map describes it.
-    FeatureLevel offered = kFirstLevel;
+    FeatureLevel offered = kMinLevel;
   };
 
   void SetMap(std::shared_ptr<const Map> map);

@@ -36,7 +36,7 @@ struct JoinOptions {
 
 struct NodeOptions {
   // Where the others reach this server. It may differ from that of the last
-  // start if the server is alone, or the cluster has the second feature level.
+  // start.
   std::string address;
   // If the directory belongs to no cluster yet, one of these must be set: the
   // map made from the list of servers, which contains `address`, or how to join
@@ -77,10 +77,7 @@ struct NodeOptions {
 
   // The time between sweeps that no operator has asked for.
   absl::Duration sweep_interval = absl::Hours(1);
-  RunRequest run_request = nullptr;  // See WorkerOptions.
-  // Node::Open calls it with the stored map, and the control thread with each
-  // later one, once that is stored. It must not throw. May be null.
-  std::function<void(const Map&)> on_map = nullptr;
+  RunRequest run_request = nullptr;               // See WorkerOptions.
   std::optional<int> eventual_db = std::nullopt;  // See ClusterOptions.
 };
 

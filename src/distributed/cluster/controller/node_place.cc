@@ -26,15 +26,8 @@ absl::StatusOr<StoredPlace> AtAddress(const StoredPlace& stored,
   }
   const Server& server = stored.map->servers[self - 1];
   if (server.state == Server::State::kGone) return GoneError(*stored.map, self);
-  if (server.address == address) return stored;
-  if (stored.map->CountServers() != 1) {
-    if (stored.map->level >= kSecondLevel) return stored;
-    return absl::FailedPreconditionError(absl::StrCat(
-        "this directory belongs to server ", self,
-        " of a cluster, which is at ", server.address, ", and not at ", address,
-        ": start it at the address that it had. A new address needs feature "
-        "level 2"));
-  }
+  if (server.address == address || stored.map->CountServers() != 1)
+    return stored;
   auto next = std::make_shared<Map>(*stored.map);
   ++next->version;
   next->servers[self - 1].address = address;
@@ -93,7 +86,7 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
       1) {  // There is no other server to wait for.
     place.map = std::make_shared<const Map>(CreateCluster(
         *place.map, {place.directory},
-        options.keep_level ? kFirstLevel : kMaxLevel, options.eventual_db));
+        options.keep_level ? kMinLevel : kMaxLevel, options.eventual_db));
     place.accepted = place.map->level;
   }
   return place;

@@ -19,7 +19,7 @@ std::string ChooseDomain(const std::string& wanted,
 std::optional<MapChange> FindRelocation(const Map& map, ServerNumber self,
                                         const Location& wanted) {
   const Server* const own = map.Find(self);
-  if (map.level < kSecondLevel || own == nullptr) return std::nullopt;
+  if (own == nullptr) return std::nullopt;
   const Location now = {.address = own->address,
                         .rack = own->rack,
                         .data_center = own->data_center};

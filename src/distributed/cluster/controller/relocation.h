@@ -1,6 +1,6 @@
 // Relocation asks the voters to put this server's address, rack and data centre
-// into the map, if it was started with others than the map has. That needs
-// feature level 2. The planner then moves the replicas as placement wants.
+// into the map, if it was started with others than the map has. The planner
+// then moves the replicas as placement wants.
 //
 // Threads: for the control thread.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_CONTROLLER_RELOCATION_H_

@@ -120,8 +120,7 @@ void Sweeps::Step(const View& view, ServerNumber self, Transport& transport) {
   for (const auto& [from, body] : inbox) {
     if (const auto* report = std::get_if<SweepReport>(&body)) {
       coordinator_.Take(from, *report, view.now);
-    } else if (const auto* poll = std::get_if<SweepPoll>(&body);
-               poll != nullptr && view.map.level >= kSecondLevel) {
+    } else if (const auto* poll = std::get_if<SweepPoll>(&body)) {
       send(from, Answer(view, self, *poll));
     }
   }
@@ -218,8 +217,7 @@ void Sweeps::BeginRun(const View& view, ServerNumber self) {
     next_run_ = std::min(next_run_, view.now + kIntervalWithoutSpace);
   if (view.now < next_run_) return;
   next_run_ = view.now + interval;
-  if (view.map.level >= kSecondLevel &&
-      FindPlanner(view.map, view.down) == self) {
+  if (FindPlanner(view.map, view.down) == self) {
     coordinator_.Begin(SweepCoordinator::Scope::kDue);
   } else {
     coordinator_ = SweepCoordinator();  // It forgets its silent server.
@@ -245,7 +243,7 @@ void Sweeps::EndRun(const absl::StatusOr<uint64_t>& result, Time now) {
 // With rare runs, a single failure would look as if it had lasted for a day.
 void Sweeps::FindBlockers(const View& view, ServerNumber self) {
   constexpr absl::Duration kBetweenLooks = absl::Seconds(10);
-  if (view.now < next_look_ || view.map.level < kSecondLevel) return;
+  if (view.now < next_look_) return;
   next_look_ = view.now + kBetweenLooks;
   std::vector<ServerNumber> suspects = view.down;
   if (parts_.options.sweep_interval < SweepBlockers::kAlarmAfter) {

@@ -64,7 +64,7 @@ bool HintedHandoff::CanBegin(PartitionNumber partition) {
       continue;
     turn_.Request(owner, partition, turn_.NextCall(), List());
     // Only the answer to a probe says that an owner is no longer about to stop.
-    if (turn_.HasProbes()) turn_.Ping(owner, partition);
+    turn_.Ping(owner, partition);
   }
   return turn_.MajorityAnswers(partition);
 }

@@ -37,7 +37,7 @@ Destination VersionCalls::FindCoordinator(PartitionNumber number,
   const PartitionMap& partition = turn_.partition(number);
   Destination to;
   to.server = turn_.options.self;
-  if (call.kind == Call::Kind::kGet || !IsAllowed(call.level) ||
+  if (call.kind == Call::Kind::kGet ||
       (refusals == 0 && partition.HasCopy(to.server) && !turn_.IsDiskFull())) {
     return to;
   }
@@ -82,11 +82,6 @@ void VersionCalls::Submit(ServerNumber from, CallId name,
   pending.expiry =
       turn_.timers.At(turn_.now + request.timeout, [this, id] { Expire(id); });
   pending.half_time = turn_.now + request.timeout / 2;
-  if (!IsAllowed(pending.call.level)) {
-    return End(id, ClientAnswer{NotWritten(
-                       "LOCAL_QUORUM and EACH_QUORUM need feature "
-                       "level 2, which the cluster has not reached")});
-  }
   // The caller has just joined, and its data centre is not known here yet.
   if (pending.call.level.write == Consistency::kLocalQuorum ||
       pending.call.level.read == Consistency::kLocalQuorum) {
@@ -622,12 +617,6 @@ Quorum VersionCalls::ReadQuorum(const VersionCall& pending) const {
 Quorum VersionCalls::WriteQuorum(const VersionCall& pending) const {
   return QuorumOf(pending.call.level.write, turn_.partition(pending.partition),
                   pending.from);
-}
-
-// A server of the first level would drop the call without an answer.
-bool VersionCalls::IsAllowed(const Consistency& level) const {
-  return turn_.map->level >= kSecondLevel ||
-         std::min(level.read, level.write) >= Consistency::kAll;
 }
 
 // Returns those in this server's data centre, unless all of them have refused.

@@ -142,8 +142,6 @@ class VersionCalls {
 
   Quorum ReadQuorum(const VersionCall& pending) const;
   Quorum WriteQuorum(const VersionCall& pending) const;
-  // Whether the feature level of the cluster allows the call's R and W.
-  bool IsAllowed(const Consistency& level) const;
   ServerSet Nearest(const ServerSet& servers, int refusals) const;
   ServerSet Awake(PartitionNumber partition,
                   const std::vector<ServerNumber>& servers) const;

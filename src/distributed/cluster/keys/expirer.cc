@@ -30,10 +30,9 @@ ExpiryEntry EntryAt(std::string_view key) {
 
 }  // namespace
 
-// The first feature level has no expiries, and the store notes all new ones.
 Expirer::Expirer(Parts parts)
     : parts_(std::move(parts)), store_(parts_.store), turn_(parts_.turn) {
-  if (turn_.map->level >= kSecondLevel) unsearched_ = ExpiryBound(0);
+  unsearched_ = ExpiryBound(0);
 }
 
 // The limit is for a wall clock that jumps.

@@ -20,10 +20,6 @@ void KeyPages::Begin(PartitionNumber partition, CallId id,
   const PageRequest& page = call.page;
   PageCall& pending = calls_[id];
   pending = {.partition = partition, .has_all_values = call.all_versions};
-  if (turn_.map->level < kSecondLevel) {
-    return Finish(id, absl::FailedPreconditionError(
-                          "a scan of the keys needs feature level 2"));
-  }
   if (page.first_slot > page.last_slot || call.key.size() > kMaxKeyBytes ||
       turn_.map->PartitionOf(page.last_slot) != partition) {
     return Finish(id, absl::InvalidArgumentError(

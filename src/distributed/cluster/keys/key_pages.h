@@ -23,7 +23,6 @@ class KeyPages {
   KeyPages(Store& store, Turn& turn);
 
   // Answers the client's call `id`, at the latest when it times out.
-  // kFailedPrecondition: the cluster has the first feature level.
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
   bool idle() const { return calls_.empty(); }
 

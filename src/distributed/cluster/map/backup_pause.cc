@@ -32,13 +32,6 @@ absl::Status CheckBackupName(std::string_view name) {
 absl::StatusOr<Map> BeginBackup(const Map& map, const std::string& name,
                                 uint64_t id) {
   LISSOM_RETURN_IF_ERROR(CheckBackupName(name));
-  if (map.level < kSecondLevel) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "a backup needs feature level ", kSecondLevel,
-        ", and the cluster has level ", map.level,
-        ". The level rises a few seconds after all servers run this version, "
-        "unless one has --keep-level"));
-  }
   if (!map.backup.empty() && map.backup_id != id) {
     return absl::FailedPreconditionError(
         absl::StrCat("the backup ", map.backup, " is being made"));

@@ -17,8 +17,8 @@ namespace lissom::cluster {
 absl::Status CheckBackupName(std::string_view name);
 
 // These return `map` with the change, and with the same version.
-// kInvalidArgument: the name is invalid. kFailedPrecondition: the feature level
-// is too low, or another backup is being made.
+// kInvalidArgument: the name is invalid. kFailedPrecondition: another backup is
+// being made.
 absl::StatusOr<Map> BeginBackup(const Map& map, const std::string& name,
                                 uint64_t id);
 Map EndBackup(const Map& map, uint64_t id);  // Another backup goes on.

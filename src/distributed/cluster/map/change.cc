@@ -44,12 +44,6 @@ absl::Status CheckRoom(const Map& map) {
   constexpr size_t kBytesBesideTexts = 32;
   constexpr size_t kMaxBytes = size_t{400} << 10;
   if (map.servers.size() < kMaxServers) return absl::OkStatus();
-  if (map.level == kFirstLevel) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("the cluster has had ", kMaxServers,
-                     " servers, counting those that are gone, and cannot have "
-                     "more at feature level 1"));
-  }
   size_t present = 0;
   size_t bytes = 0;
   for (const Server& server : map.servers) {
@@ -92,8 +86,7 @@ absl::StatusOr<Map> Join(const Map& map, const Server& joining) {
   next.servers.push_back(joining);
   next.servers.back().number = static_cast<ServerNumber>(next.servers.size());
   next.servers.back().state = Server::State::kMember;
-  next.servers.back().never_had_data =
-      map.level >= kThirdLevel && joining.weight == 0;
+  next.servers.back().never_had_data = joining.weight == 0;
   return next;
 }
 
@@ -144,10 +137,7 @@ absl::StatusOr<Map> SetWeight(const Map& map, ServerNumber number,
     return absl::FailedPreconditionError(absl::StrCat(
         "server ", number,
         " is leaving the cluster, or has left it. So it gets no data, "
-        "whatever its weight is",
-        map.OwnsAPartition(number)
-            ? ". To call a leave off needs feature level 4"
-            : ""));
+        "whatever its weight is"));
   }
   if (weight == 0) {
     if (const std::string why = WhyNeeded(map, server); !why.empty()) {
@@ -236,9 +226,7 @@ absl::StatusOr<Map> ReplacePartly(const Map& map, ServerNumber number,
   }
   const bool is_leaving =
       map.servers[number - 1].state == Server::State::kLeaving;
-  if (map.level < kSecondLevel || (next == map && !is_leaving)) {
-    return TooFewCopies(map, number, needed);
-  }
+  if (next == map && !is_leaving) return TooFewCopies(map, number, needed);
   next.servers[number - 1].state = Server::State::kLeaving;
   return next;
 }
@@ -300,12 +288,7 @@ absl::StatusOr<Map> ReplaceBy(const Map& map, const MapChange& change) {
   return next;
 }
 
-absl::StatusOr<Map> Relocate(const Map& map, ServerNumber number,
-                             const Location& location) {
-  if (map.level < kSecondLevel) {
-    return absl::FailedPreconditionError(
-        "a new address, rack or data centre needs feature level 2");
-  }
+Map Relocate(const Map& map, ServerNumber number, const Location& location) {
   if (map.Find(number) == nullptr) return map;
   Map next = map;
   SetAddress(number, location.address, &next.servers);

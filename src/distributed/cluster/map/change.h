@@ -48,11 +48,10 @@ struct MapChange {
     // Begins a sweep of `partitions`, except those that have had one at
     // `min_epoch` or later: see sweep_step.h.
     kSweep,
-    // `server` is at `location` from now on; see SetAddress. It needs the
-    // second level.
+    // `server` is at `location` from now on; see SetAddress.
     kRelocate,
     // The map gets `level`, and all partitions a new epoch. The servers up to
-    // `server` have accepted that level.
+    // `server` have accepted that level, unless it is kMinLevel.
     kRaiseLevel,
     // Changes nothing. It succeeds when the server that is asked has all maps
     // that were decided before the request.

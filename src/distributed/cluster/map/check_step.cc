@@ -22,7 +22,7 @@ absl::Status CheckServers(const Map& from, const Map& to) {
     expected.weight = server.weight;
     expected.spare_weight = server.spare_weight;
     if (server.weight != 0) expected.never_had_data = false;
-    if (from.level >= kSecondLevel && expected.state != Server::State::kGone) {
+    if (expected.state != Server::State::kGone) {
       expected.address = server.address;
       expected.rack = server.rack;
       expected.data_center = server.data_center;
@@ -56,8 +56,7 @@ absl::Status CheckVoters(const Map& from, const Map& to) {
 bool MayFollow(const Replica& from, const Replica& to, const Map& map) {
   if (to.server == 0) {
     const Server* const lost = map.Find(from.server);
-    return lost == nullptr || (map.level >= kSecondLevel &&
-                               lost->state == Server::State::kLeaving);
+    return lost == nullptr || lost->state == Server::State::kLeaving;
   }
   if (to.server == from.server) {
     return to.next == from.next || to.next == 0 || from.next == 0;

@@ -25,10 +25,10 @@ namespace lissom::cluster {
 // The replicas of an otherwise unchanged partition may be reordered if their
 // number is odd. If it is even, the last replica must remain the newest one.
 //
-// A server keeps its directory, and at the first level its address, rack and
-// data centre. A server that is gone does not come back. At most two voters may
-// change: one is exchanged for another, or two are added or removed.
-// The feature level never falls, and rises only together with all epochs.
+// A server keeps its directory. A server that is gone does not come back. At
+// most two voters may change: one is exchanged for another, or two are added or
+// removed. The feature level never falls, and rises only together with all
+// epochs.
 //
 // kInvalidArgument: `to` must not follow `from`, or does not pass CheckMap; the
 // message says why. Whether a server is caught up is not checked: only the
@@ -39,7 +39,7 @@ absl::Status CheckStep(const Map& from, const Map& to);
 // have reported that it is empty, and the voters would still believe that when
 // it leaves the next time.
 inline bool MayCallOffLeave(const Map& map, ServerNumber server) {
-  return map.level >= kFourthLevel && map.OwnsAPartition(server);
+  return map.OwnsAPartition(server);
 }
 
 // Whether enough replicas have a server to rebuild the other copies: more than

@@ -74,8 +74,7 @@ absl::Status CheckServers(const Map& map) {
     const Server& server = map.servers[i];
     if (server.number != i + 1 ||
         std::max(server.weight, server.spare_weight) > Server::kMaxWeight ||
-        (server.never_had_data &&
-         (server.weight != 0 || map.level < kThirdLevel)) ||
+        (server.never_had_data && server.weight != 0) ||
         (server.directory == 0) != (map.cluster == 0)) {
       return absl::InvalidArgumentError(
           absl::StrCat("server ", i + 1, " cannot be true"));
@@ -89,21 +88,14 @@ absl::Status CheckServers(const Map& map) {
   if (addresses.empty()) {
     return absl::InvalidArgumentError("there are no servers");
   }
-  const size_t counted =
-      map.level == kFirstLevel ? map.servers.size() : addresses.size();
-  if (counted > kMaxServers || map.servers.size() > kMaxServerNumber) {
+  if (addresses.size() > kMaxServers || map.servers.size() > kMaxServerNumber) {
     return absl::InvalidArgumentError("there are too many servers");
   }
   return absl::OkStatus();
 }
 
 absl::Status CheckLevel(const Map& map) {
-  bool needs_second = !map.swept.empty() || !map.backup.empty();
-  for (const Server& server : map.servers) {
-    needs_second = needs_second || server.spare_weight != 0;
-  }
-  if (map.level < (needs_second ? kSecondLevel : kFirstLevel) ||
-      map.level > kMaxLevel ||
+  if (map.level < kFirstLevel || map.level > kMaxLevel ||
       (map.level < kSixthLevel && map.eventual_db != kNoEventualDb) ||
       map.eventual_db < 1 || map.eventual_db > kNoEventualDb ||
       (!map.swept.empty() && map.swept.size() != map.partitions.size())) {

@@ -26,15 +26,12 @@ using PartitionNumber = uint32_t;
 using Epoch = uint64_t;
 
 // The feature level says which bytes the servers of a cluster may store and
-// send. At the first level they are those of release 0.2.0, at the second
-// those of 0.3.0, and so on. The level rises when all servers understand the
-// next one, and never falls.
+// send. It rises when the servers understand a higher one, and never falls.
 using FeatureLevel = uint32_t;
-inline constexpr FeatureLevel kFirstLevel = 1;
-inline constexpr FeatureLevel kSecondLevel = 2;
-inline constexpr FeatureLevel kThirdLevel = 3;
-inline constexpr FeatureLevel kFourthLevel = 4;
-inline constexpr FeatureLevel kFifthLevel = 5;
+inline constexpr FeatureLevel kFirstLevel = 1;  // That of release 0.2.0.
+// That of releases 0.6.0 and 0.7.0. Servers treat a stored map of a lower level
+// as if it had this one, and raise it before any other change (MapKeeper).
+inline constexpr FeatureLevel kMinLevel = 5;
 inline constexpr FeatureLevel kSixthLevel = 6;
 inline constexpr FeatureLevel kMaxLevel = kSixthLevel;
 
@@ -71,12 +68,11 @@ struct Server {
   uint32_t weight = kUsualWeight;
   std::string rack = {};
   std::string data_center = {};
-  // Not 0: it is a spare, and has this weight while the cluster needs it. From
-  // the second level on.
+  // Not 0: it is a spare, and has this weight while the cluster needs it.
   uint32_t spare_weight = 0;
   // Its weight has been 0 since it joined. So it has no records, not even as a
-  // fallback: only owners of some partition are asked to be one. From the third
-  // level on; false for all servers that joined earlier.
+  // fallback: only owners of some partition are asked to be one. It is false
+  // for servers that joined under release 0.3.0 or earlier.
   bool never_had_data = false;
 
   bool KeepsData() const { return state == State::kMember && weight > 0; }
@@ -139,9 +135,7 @@ struct Map {
   std::vector<Server> servers;           // By number, from 1 on.
   std::vector<ServerNumber> voters;      // They decide the next map.
   std::vector<PartitionMap> partitions;  // A power of two, 64 to 16384.
-  FeatureLevel level = kFirstLevel;
-
-  // The first level has none of the fields below.
+  FeatureLevel level = kMinLevel;
 
   // By partition, the epoch of its last sweep; 0: none. Empty: there was no
   // sweep. A copy from an earlier epoch may have keys that were deleted.
@@ -175,8 +169,7 @@ struct Map {
   bool operator==(const Map&) const = default;
 };
 
-// At the first level the servers that are gone count, too. From the second
-// level on they only use up numbers.
+// Servers that are gone do not count, but they use up numbers.
 inline constexpr size_t kMaxServers = 1000;
 inline constexpr ServerNumber kMaxServerNumber = 10'000;
 

@@ -122,6 +122,7 @@ bool ReadMap(Decoder* decoder, Map* map) {
     return false;
   }
   map->copies = static_cast<int>(copies);
+  map->level = kFirstLevel;  // Only that level is not stored.
   return ReadServers(decoder, map) && ReadNumbers(decoder, &map->voters) &&
          ReadPartitions(decoder, map) &&
          (decoder->empty() || decoder->ReadVarint32(&map->level));

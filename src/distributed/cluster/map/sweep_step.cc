@@ -8,12 +8,6 @@
 namespace lissom::cluster {
 
 absl::Status CheckMaySweep(const Map& map) {
-  if (map.level < kSecondLevel) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("sweeps need feature level ", kSecondLevel,
-                     ", and the cluster has level ", map.level,
-                     ". The level rises when all servers have been upgraded"));
-  }
   if (map.backup.empty()) return absl::OkStatus();
   return absl::UnavailableError(
       "there is no sweep while a backup is being made");

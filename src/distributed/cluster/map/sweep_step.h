@@ -21,8 +21,7 @@ inline bool HasSweepEpoch(const Map& map, PartitionNumber partition) {
   return LastSweepOf(map, partition) == map.partitions[partition].epoch();
 }
 
-// kFailedPrecondition: the feature level is too low. kUnavailable: a backup is
-// being made.
+// kUnavailable: a backup is being made.
 absl::Status CheckMaySweep(const Map& map);
 
 // Returns `map` with a sweep, under the next version, of each of `partitions`

@@ -12,8 +12,6 @@ namespace {
 
 using IsDown = std::function<bool(ServerNumber)>;
 
-// Servers of release 0.2.0 would plan more voters away again, so the first
-// level keeps their number.
 size_t CountWantedVoters(const Map& map) {
   size_t members = 0;
   size_t spares = 0;
@@ -30,7 +28,7 @@ size_t CountWantedVoters(const Map& map) {
   const size_t usual = std::max(
       VoterCount(members - spares),
       VoterCount(std::min<size_t>(members - spares + leaving_owners, 3)));
-  if (map.level == kFirstLevel || members == 0) return usual;
+  if (members == 0) return usual;
   const auto odd_up_to = [](size_t max) {
     return max == 0 ? 1 : (max - 1) | 1;
   };
@@ -104,8 +102,8 @@ std::vector<ServerNumber> NextVoters(const Map& map, const IsDown& is_down) {
 Map StartAtLevel(Map first, FeatureLevel level) {
   first.level = level;
   for (Server& server : first.servers) {
-    server.never_had_data = level >= kThirdLevel && server.weight == 0 &&
-                            !first.OwnsAPartition(server.number);
+    server.never_had_data =
+        server.weight == 0 && !first.OwnsAPartition(server.number);
   }
   first.voters.resize(CountWantedVoters(first));
   std::iota(first.voters.begin(), first.voters.end(), ServerNumber{1});

@@ -52,11 +52,7 @@ Node::Node(NodeOptions options, DB& db)
                        [this](std::function<void()> task) {
                          RunBackupTask(std::move(task));
                        },
-                   .on_map =
-                       [this](const std::shared_ptr<const Map>& map) {
-                         if (options_.on_map != nullptr) options_.on_map(*map);
-                         Signal();
-                       },
+                   .on_map = [this](const auto&) { Signal(); },
                    .on_ready = [this] { Signal(); },
                    .ledger = ledger_,
                    .compactor = &compactor_,
@@ -72,11 +68,7 @@ Node::~Node() {
 absl::StatusOr<std::unique_ptr<Node>> Node::Open(NodeOptions options, DB& db) {
   std::unique_ptr<Node> node(new Node(std::move(options), db));
   LISSOM_RETURN_IF_ERROR(node->controller_.Open());
-  const std::shared_ptr<const Map> stored = node->map();
-  if (stored != nullptr && node->options_.on_map != nullptr) {
-    node->options_.on_map(*stored);
-  }
-  node->worker_count_ = WorkerCount(node->options_.workers, stored.get());
+  node->worker_count_ = WorkerCount(node->options_.workers, node->map().get());
   LISSOM_ASSIGN_OR_RETURN(
       node->numbers_,
       Numbers::Open(db, static_cast<uint64_t>(
@@ -104,13 +96,6 @@ void Node::Retire(absl::Duration limit) {
   while (!bypass_->idle() && clock->Monotonic() < last_moment) {
     AwaitSignal(CountSignals().value_or(0), kTimeToSend);
   }
-  // At the first level the others do not confirm the last messages.
-  const std::shared_ptr<const Map> last = map();
-  if (last->level >= kSecondLevel || last->servers.size() == 1) return;
-  const absl::Duration end = clock->Monotonic() + kTimeToSend;
-  MutexLock lock(mu_);
-  while (clock->Monotonic() < end)
-    changed_.WaitFor(mu_, end - clock->Monotonic());
 }
 
 void Node::Stop() {

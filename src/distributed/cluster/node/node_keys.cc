@@ -19,14 +19,12 @@ void NodeKeys::Adopt(const Map& map, size_t workers) {
   const bool is_alone =
       is_only_server && workers == 1 &&
       std::all_of(map.partitions.begin(), map.partitions.end(), has_one_copy);
-  has_second_level_.store(map.level >= kSecondLevel);
   is_only_server_.store(is_only_server);
   alone_in_.store(is_alone ? map.version : 0);
 }
 
 KeyAccess::Mode NodeKeys::mode() const {
-  return {.has_second_level = has_second_level_.load(),
-          .is_only_server = is_only_server_.load(),
+  return {.is_only_server = is_only_server_.load(),
           .alone = alone_in_.load() != 0 && controller_.ready()};
 }
 

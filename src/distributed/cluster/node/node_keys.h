@@ -63,7 +63,6 @@ class NodeKeys final : public KeyAccess {
   WorkerThreads& workers_;
   LargeKeys& large_keys_;
   // Adopt stores these, and all threads load them.
-  std::atomic<bool> has_second_level_ = false;
   std::atomic<bool> is_only_server_ = false;
   std::atomic<uint64_t> alone_in_ = 0;  // The version of the map; 0: not alone.
 };

@@ -7,8 +7,7 @@
 namespace lissom::cluster {
 
 // The number is part of each stored key. Number 1 is the eventual database, and
-// all others are strong. Numbers 2 to 15 need feature level 2, and number 16
-// needs feature level 6.
+// all others are strong. Number 16 needs feature level 6.
 enum class Database : uint8_t { kStrong, kEventual };
 inline constexpr int kDatabaseCount = 17;
 

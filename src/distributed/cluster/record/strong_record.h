@@ -15,8 +15,7 @@
 
 namespace lissom::cluster {
 
-// The protocol does not interpret the bytes of any type. Types other than
-// kString need the second feature level.
+// The protocol does not interpret the bytes of any type.
 enum class ValueType : uint8_t { kString, kList, kSet, kSortedSet, kHash };
 
 struct StrongRecord {

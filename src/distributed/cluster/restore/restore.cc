@@ -17,8 +17,6 @@
 #include "lissom/write_batch.h"
 #include "src/distributed/cluster/controller/node_place.h"
 #include "src/distributed/cluster/map/map_bytes.h"
-#include "src/distributed/cluster/record/strong_record.h"
-#include "src/distributed/cluster/record/versions.h"
 #include "src/distributed/cluster/restore/merge_sources.h"
 #include "src/distributed/cluster/restore/source_damage.h"
 #include "src/distributed/cluster/store/outside_change.h"
@@ -88,22 +86,6 @@ Map CreateRestoredCluster(const RestorePlan& plan,
                        target.eventual_db);
 }
 
-// Servers at the first level would refuse all messages with such a record.
-bool RecordNeedsSecondLevel(std::string_view stored_key,
-                            std::string_view record) {
-  const Database database = DatabaseOfRecord(stored_key);
-  if (IsStrong(database)) {
-    const absl::StatusOr<StrongRecordView> view = ViewStrongRecord(record);
-    return database != Database::kStrong || !view.ok() ||
-           view->type != ValueType::kString || view->expiry_ms.has_value();
-  }
-  const absl::StatusOr<StoredVersions> copy = DecodeVersions(record);
-  return !copy.ok() ||
-         std::any_of(
-             copy->record.versions.begin(), copy->record.versions.end(),
-             [](const Version& each) { return each.expiry_ms.has_value(); });
-}
-
 absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
                                   ServerNumber self, DB& db,
                                   MergeCounts* counts) {
@@ -122,12 +104,6 @@ absl::Status WriteRestoredRecords(const RestorePlan& plan, const Map& map,
     return bytes < kBatchBytes ? absl::OkStatus() : write();
   };
   const auto put_record = [&](std::string_view key, std::string_view record) {
-    if (map.level < kSecondLevel && RecordNeedsSecondLevel(key, record)) {
-      return absl::FailedPreconditionError(
-          "nothing was restored, because expiries, collections and the "
-          "databases from 2 on need feature level 2. Restore without "
-          "--keep-level");
-    }
     if (const auto expiry = IndexedExpiry(key, record); expiry.has_value()) {
       const std::string entry = ExpiryKey(key, *expiry);
       batch.Put(entry, "");

@@ -62,10 +62,10 @@ bool IsOlderThanRemembered(const RestoreSource& source,
   });
 }
 
-// From the second level on, such a server removes tombstones without a sweep.
+// Above the first level, such a server removes tombstones without a sweep.
 bool WasAlone(const RestoreSource& source) {
   const std::vector<Server>& servers = source.map->servers;
-  return source.map->level >= kSecondLevel &&
+  return source.map->level > kFirstLevel &&
          std::all_of(servers.begin(), servers.end(), [&](const Server& server) {
            return server.number == source.server ||
                   server.state == Server::State::kGone;

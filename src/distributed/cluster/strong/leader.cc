@@ -194,8 +194,7 @@ void Leader::TellFinishedWrites() {
   }
   if (count == 0) return;
   for (const ServerNumber owner : turn_.partition(partition_).owners()) {
-    if (owner == turn_.options.self || turn_.map->level >= kFourthLevel)
-      turn_.Answer(owner, partition_, CallId(), Finished{ballot_, count});
+    turn_.Answer(owner, partition_, CallId(), Finished{ballot_, count});
   }
 }
 

@@ -87,7 +87,7 @@ class Leader {
   void ExpireKey(const std::string& key, Database database);
 
   // See Worker::RunAlone. Requires: Turn::IsAlone, and the call is strong
-  // and has passed CheckCall. The second form calls `run` with the value of
+  // and has passed CheckForm. The second form calls `run` with the value of
   // the call's key instead, or returns false.
   std::optional<absl::StatusOr<Reply>> RunAlone(const Call& call);
   bool RunAlone(const Call& call, absl::FunctionRef<void(KeyState&)> run);

@@ -9,8 +9,7 @@ namespace lissom::cluster {
 
 bool NeedsLeaderInquiry(const Turn& turn, PartitionNumber partition,
                         const Ballot& highest) {
-  return turn.HasProbes() && highest == Ballot() &&
-         turn.partition(partition).epoch() > 1;
+  return highest == Ballot() && turn.partition(partition).epoch() > 1;
 }
 
 // A majority is not enough: the earlier leader may have only its own promise.

@@ -14,7 +14,7 @@ std::string SingleServerTombstones::FirstPlaceOf(PartitionNumber partition,
 
 bool SingleServerTombstones::MayRemove(PartitionNumber partition,
                                        std::string_view stored_key) const {
-  if (turn_.map->level < kSecondLevel || turn_.IsPausedForBackup() ||
+  if (turn_.IsPausedForBackup() ||
       (!turn_.IsAlone(partition) && turn_.options.left_out != Rule::kT7)) {
     return false;
   }

@@ -13,15 +13,11 @@ constexpr int kRoundsUntilReturn = 5;
 
 }  // namespace
 
-// The first owner leads if there was no leader yet. At the first level it also
-// follows a leader whose copy has moved, because that may nominate no server.
+// The first owner leads if there was no leader yet, or if the last one is gone.
 ServerNumber Succession::LeaderOf(PartitionNumber partition) const {
-  const PartitionMap& place = turn_.partition(partition);
   const ServerNumber last = parts_.highest(partition).server;
-  const bool stays =
-      last != 0 && (place.HasCopy(last) ||
-                    (turn_.HasProbes() && turn_.map->Find(last) != nullptr));
-  return stays ? last : place.owners().front();
+  if (turn_.map->Find(last) != nullptr) return last;
+  return turn_.partition(partition).owners().front();
 }
 
 bool Succession::MayLead(PartitionNumber partition) const {
@@ -115,7 +111,6 @@ bool Succession::PassOn(PartitionNumber partition) {
 // Promises do not move with the records. A new owner that knew no leader would
 // take the lead as soon as it is the first one.
 void Succession::Adopt(const Map& before) {
-  if (!turn_.HasProbes()) return;
   const WorkerOptions& options = turn_.options;
   for (size_t p = options.worker; p < before.partitions.size();
        p += options.workers) {
@@ -147,7 +142,7 @@ void Succession::Retire() {
 }
 
 void Succession::EndStep(bool has_calls) {
-  if (!is_timed_ && turn_.HasProbes() && turn_.map->servers.size() > 1) {
+  if (!is_timed_ && turn_.map->servers.size() > 1) {
     turn_.timers.At(turn_.now + kBetweenReturnRounds,
                     [this] { ReturnLeads(); });
     is_timed_ = true;
@@ -167,7 +162,6 @@ void Succession::EndStep(bool has_calls) {
 // step.
 void Succession::BeginToTell(Stage stage) {
   stage_ = stage;
-  if (!turn_.HasProbes()) return;
   telling_ = turn_.NextCall();
   const WorkerOptions& options = turn_.options;
   for (size_t p = options.worker; p < turn_.map->partitions.size();

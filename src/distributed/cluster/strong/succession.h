@@ -17,8 +17,7 @@
 //   flushing   when it has answered all calls, it tells them again. When they
 //              have answered, they have received those answers.
 //
-// Silent servers are not waited for. The first feature level has no such
-// message, so there it ends with the first stage.
+// Silent servers are not waited for.
 // Thread-compatible.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_STRONG_SUCCESSION_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_STRONG_SUCCESSION_H_

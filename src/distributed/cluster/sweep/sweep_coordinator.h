@@ -51,8 +51,7 @@ class SweepCoordinator {
     std::vector<ServerNumber> polled = {};           // They get `poll`.
     std::optional<MapChange> change = std::nullopt;  // To be asked for.
     // The run has ended, and all owners together have removed so many
-    // tombstones. kFailedPrecondition: the feature level is too low.
-    // kUnavailable: the message says what prevents the sweep.
+    // tombstones. kUnavailable: the message says what prevents the sweep.
     std::optional<absl::StatusOr<uint64_t>> result = std::nullopt;
   };
 

@@ -8,8 +8,7 @@
 // notices the slow disk, which takes over a second. Commands on all keys are
 // not forwarded, and time out while the disk hangs.
 //
-// Its calls are numbered apart from those of the workers (IsOfBypass). Other
-// servers know that from the third feature level on.
+// Its calls are numbered apart from those of the workers (IsOfBypass).
 //
 // Threads: Step and End are for one driver. The rest is thread-safe. No
 // function waits for the disk.

@@ -70,10 +70,6 @@ void HealthChecks::SetLinked(ServerNumber server, bool linked) {
   wake_();
 }
 
-bool HealthChecks::Compares() const {
-  return map_->level >= kThirdLevel && servers_ > 1;
-}
-
 // Most servers ask the same voters, and so come to the same time.
 void HealthChecks::ChooseReferences() {
   references_.clear();

@@ -3,9 +3,6 @@
 // asks up to six servers twice a second, the voters first. A sick server tells
 // all others, and they forget that if it stops doing so.
 //
-// Below the third feature level it sends nothing. The server then believes its
-// own clock, and notices only that its disk hangs.
-//
 // Threads: thread-safe. No function waits for the disk, and only Send calls the
 // transport.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_THREADS_HEALTH_CHECKS_H_
@@ -85,7 +82,9 @@ class HealthChecks {
     absl::Duration arrived;
   };
 
-  bool Compares() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  bool Compares() const ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
+    return servers_ > 1;
+  }
   void ChooseReferences() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void JudgeClocks() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   // Publishes what has changed, and queues the messages that are due.

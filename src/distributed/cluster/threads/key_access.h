@@ -66,7 +66,6 @@ class ResultSink {
 class KeyAccess {
  public:
   struct Mode {
-    bool has_second_level = false;
     bool is_only_server = false;  // The map has no other one.
     // It is the only server, is ready, and can keep the order of streams.
     bool alone = false;

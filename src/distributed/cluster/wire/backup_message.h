@@ -1,6 +1,5 @@
 // BackupMessage is a request of the server that coordinates a backup, or the
-// answer to one. It belongs to no partition, and needs the second feature
-// level.
+// answer to one. It belongs to no partition.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_BACKUP_MESSAGE_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_BACKUP_MESSAGE_H_
 

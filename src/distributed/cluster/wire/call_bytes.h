@@ -16,7 +16,7 @@ namespace lissom::cluster {
 
 void EncodeCall(ClientCall& call, proto::ClientCall* to);
 void EncodeReply(Reply& reply, proto::Reply* to);
-// Sets the field `database`, unless the first level has that database.
+// Sets the field `database`, which is only for the databases from 2 on.
 template <typename Proto>
 void EncodeDatabase(Database database, Proto* to) {
   if (database > Database::kEventual) {

@@ -51,11 +51,6 @@ inline absl::string_view CauseOf(const absl::Status& error) {
                            kMaybeWritten);
 }
 
-// Servers of 0.5.0 send no Reason, and look for these texts.
-inline constexpr char kStaysFull[] = " is full. Reads and deletes go on";
-inline constexpr char kIsFullForNow[] =
-    " is full until compactions have freed space";
-
 // While compactions may still free space, a refused call is repeated so often.
 inline constexpr absl::Duration kSpaceRetryWait = absl::Milliseconds(100);
 // It is not begun with less time, because its outcome might stay unknown.
@@ -65,8 +60,10 @@ inline absl::Status FullDiskRefusal(ServerNumber server,
                                     bool expects_space = false) {
   return WithReason(
       expects_space ? Reason::kDiskFullForNow : Reason::kDiskStaysFull,
-      NotWritten(absl::StrCat("the disk of server ", server,
-                              expects_space ? kIsFullForNow : kStaysFull)));
+      NotWritten(absl::StrCat(
+          "the disk of server ", server,
+          expects_space ? " is full until compactions have freed space"
+                        : " is full. Reads and deletes go on")));
 }
 
 // Such an error comes at once. If the call has merged several commands, those

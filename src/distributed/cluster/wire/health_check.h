@@ -1,6 +1,6 @@
 // HealthCheck is the message by which servers compare their speed and their
 // clocks. Unlike a heartbeat it waits for no disk, at either end. It belongs to
-// no partition, and needs the third feature level.
+// no partition.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_HEALTH_CHECK_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_HEALTH_CHECK_H_
 

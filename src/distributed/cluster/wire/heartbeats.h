@@ -29,7 +29,7 @@ struct Heartbeats {
   std::vector<uint64_t> newest;  // The newest known from any source.
   std::vector<uint64_t> heard;   // The newest heard from the server itself.
   uint64_t map = 0;              // The version of the map that the sender has.
-  // From the second level on, and not in handshakes.
+  // Handshakes have none.
   std::vector<GossipedReport> reports = {};
 
   bool operator==(const Heartbeats&) const = default;

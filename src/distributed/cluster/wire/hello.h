@@ -16,7 +16,7 @@ namespace lissom::cluster {
 // The feature levels of a server.
 struct LevelRange {
   // Those at which its version can work.
-  FeatureLevel min = kFirstLevel;
+  FeatureLevel min = kMinLevel;
   FeatureLevel max = kMaxLevel;
   FeatureLevel offered = kMaxLevel;  // Its cluster may rise to this one.
 
@@ -43,8 +43,8 @@ struct Hello {
   std::optional<Server> joins = std::nullopt;
   LevelRange levels = {};
 
-  // Where the sender can be reached; see AddressBook. Empty at the first level,
-  // and then the next two fields are not sent either.
+  // Where the sender can be reached; see AddressBook. Empty until the cluster
+  // exists, and then the next two fields are not sent either.
   std::string address = {};
   // The sender has moved, and waits for the others to accept its address.
   bool is_waiting = false;

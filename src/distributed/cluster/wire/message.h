@@ -7,7 +7,7 @@
 //                 List                                  Listed, Refused
 //   to a leader   ClientCall                            ClientAnswer, Refused
 //                 Finished                              nothing
-//   to any server Probe (second level)                  Probed
+//   to any server Probe                                 Probed
 //
 // On the eventual database, where any server may get them:
 //
@@ -70,7 +70,7 @@ inline constexpr size_t kMaxStoredKeyBytes = kMaxKeyBytes + 4;
 struct Consistency {
   static constexpr int kQuorum = 0;  // A majority.
   static constexpr int kAll = -1;
-  // See eventual/quorum.h. These two need the second feature level.
+  // See eventual/quorum.h.
   static constexpr int kLocalQuorum = -2;
   static constexpr int kEachQuorum = -3;
 
@@ -84,8 +84,7 @@ struct Consistency {
 // What a client wants of one key, and what it gets.
 struct Call {
   enum class Kind : uint8_t {
-    // These are all that the first feature level has. The eventual database has
-    // only the first three.
+    // The eventual database has only the first three.
     kGet,
     kSet,
     kDelete,
@@ -131,7 +130,6 @@ struct Call {
   // The wall clock of the server that the client has called, since 1970.
   uint64_t time_ms = 0;
 
-  // The rest needs the second feature level.
   // kSet: the type (strong only), and when the value expires, since 1970.
   ValueType type = ValueType::kString;
   std::optional<uint64_t> expiry_ms = std::nullopt;
@@ -223,7 +221,7 @@ struct Copy {
 // Asks an owner what it has in all databases, one level of a Merkle tree at a
 // time: the hash slots of the partition, the 256 buckets of each hash slot, and
 // the keys of each bucket. A server that gets a copy asks for whole records.
-// A scan asks for the names of one database, from the second level on.
+// A scan asks for the names of one database.
 struct List {
   enum class Level : uint8_t { kSlots, kBuckets, kKeys, kRecords, kNames };
 
@@ -254,8 +252,7 @@ struct ClientCall {
   // the receiver to take over.
   Ballot highest = {};
   bool take_over = false;
-  // Not 0: the receiver is only to relay the call to this leader. From the
-  // second level on.
+  // Not 0: the receiver is only to relay the call to this leader.
   ServerNumber relay_to = 0;
 
   bool operator==(const ClientCall&) const = default;
@@ -321,13 +318,12 @@ struct Refused {
 struct Finished {
   Ballot ballot;
   // Not 0: it only says that a majority has stored the first so many writes of
-  // the ballot. From the fourth level on.
+  // the ballot.
   uint64_t count = 0;
 
   bool operator==(const Finished&) const = default;
 };
-// Asks for a sign of life from the worker that has the partition. From the
-// second level on.
+// Asks for a sign of life from the worker that has the partition.
 struct Probe {
   ServerNumber about = 0;  // Not 0: does the receiver hear this leader?
   bool retires = false;    // The sender is about to stop, and wants no calls.

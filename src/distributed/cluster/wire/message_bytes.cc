@@ -376,11 +376,7 @@ absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {
     const int64_t code = from->error().code();
     const std::string& text = from->error().text();
     LISSOM_RETURN_IF_ERROR(DecodeError(static_cast<int>(code), text, &error));
-    auto reason = static_cast<Reason>(code >> 32);
-    if (reason == Reason::kNone && absl::IsUnavailable(error)) {  // Of 0.5.0?
-      if (text.ends_with(kStaysFull)) reason = Reason::kDiskStaysFull;
-      if (text.ends_with(kIsFullForNow)) reason = Reason::kDiskFullForNow;
-    }
+    const auto reason = static_cast<Reason>(code >> 32);
     return ClientAnswer{.reply = WithReason(reason, std::move(error))};
   }
   if (!from->has_reply()) {

@@ -1,6 +1,6 @@
 // ServerReport is what a server says about its own state. It travels with the
 // server's heartbeat, so each server has a report of every other one that is a
-// few seconds old at most. Reports are sent from feature level 2 on.
+// few seconds old at most.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_SERVER_REPORT_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_WIRE_SERVER_REPORT_H_
 
@@ -22,7 +22,7 @@ struct ServerReport {
 
   bool refuses_writes = false;  // Its database does.
   bool is_disk_full = false;    // If that is all, it still takes deletes.
-  // It is full only until slow compactions end. From feature level 4 on.
+  // It is full only until slow compactions end.
   bool is_space_overdue = false;
 
   // Partitions of which it may lack writes that other servers have.

@@ -1,5 +1,4 @@
-// The messages of sweeps (sweep/sweeper.h). They are sent from feature level 2
-// on.
+// The messages of sweeps (sweep/sweeper.h).
 //
 //   between workers       SweepQuestion   answered by  SweepAnswer
 //   between controllers   SweepPoll                    SweepReport

@@ -47,12 +47,7 @@ void Forwarder::Begin(const Message& message, const ClientCall& request) {
   pending.partition = message.partition;
   pending.call = request.call;
   pending.deadline = now_ + request.timeout;
-  absl::Status status = CheckCall(pending.call, *map_);
-  const Consistency& level = pending.call.level;
-  if (status.ok() && map_->level < kSecondLevel &&
-      std::min(level.read, level.write) < Consistency::kAll) {
-    status = NotWritten("this quorum needs feature level 2");
-  }
+  absl::Status status = CheckForm(pending.call, map_->copies);
   if (!status.ok()) return Finish(it, std::move(status));
   pending.expiry =
       timers_.At(pending.deadline, [this, id = message.call] { GiveUp(id); });

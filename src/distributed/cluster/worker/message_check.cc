@@ -26,7 +26,7 @@ class Checker {
     return IsOfThisEpoch(promise.ballot);
   }
   bool operator()(const Write& write) const {
-    return IsHere(write.key) && FitsLevel(write) &&
+    return IsHere(write.key) && FitsLevel(write.database) &&
            IsOfThisEpoch(write.record.stamp.ballot);
   }
   bool operator()(const Read& read) const {
@@ -34,8 +34,7 @@ class Checker {
            (read.ballot == Ballot() || IsOfThisEpoch(read.ballot));
   }
   bool operator()(const MergeRequest& request) const {
-    return IsHere(request.key) && IsByMembers(request.record) &&
-           FitsLevel(request.record);
+    return IsHere(request.key) && IsByMembers(request.record);
   }
   bool operator()(const Copy& copy) const {
     // Later writes under the ballot must not have lower stamps than these
@@ -50,8 +49,7 @@ class Checker {
     const uint32_t per_slot =
         list.level == List::Level::kKeys ? kBucketsPerSlot : 1;
     const auto is_here = [&](uint32_t part) { return IsPart(part, per_slot); };
-    if (list.level == List::Level::kNames &&
-        (map_.level < kSecondLevel || list.parts.size() != 2)) {
+    if (list.level == List::Level::kNames && list.parts.size() != 2) {
       return false;
     }
     return IsNoneOrDrawn(list.highest) && IsNoneOrStoredHere(list.from) &&
@@ -60,16 +58,14 @@ class Checker {
   }
   bool operator()(const ClientCall& request) const {
     return IsHere(request.call.key) && IsNoneOrDrawn(request.highest) &&
-           (request.relay_to == 0 || map_.level >= kSecondLevel) &&
            CheckForm(request.call, map_.copies).ok();
   }
   bool operator()(const Found& found) const {
     return IsNoneOrDrawn(found.record.stamp.ballot) &&
-           FitsLevel(found.record) && IsNoneOrDrawn(found.promised);
+           IsNoneOrDrawn(found.promised);
   }
   bool operator()(const Merged& merged) const {
-    return !merged.other.has_value() ||
-           (IsByMembers(*merged.other) && FitsLevel(*merged.other));
+    return !merged.other.has_value() || IsByMembers(*merged.other);
   }
   bool operator()(const Listed& listed) const {
     const auto is_here = [&](const PartHash& each) {
@@ -90,15 +86,14 @@ class Checker {
   bool operator()(const Finished& finished) const {
     return IsDrawn(finished.ballot);
   }
-  bool operator()(const Probe&) const { return map_.level >= kSecondLevel; }
+  bool operator()(const Probe&) const { return true; }
   bool operator()(const Probed& probed) const {
-    return map_.level >= kSecondLevel && IsNoneOrDrawn(probed.highest);
+    return IsNoneOrDrawn(probed.highest);
   }
   bool operator()(const Done&) const { return true; }
   bool operator()(const ClientAnswer&) const { return true; }
   bool operator()(const SweepQuestion& question) const {
-    return map_.level >= kSecondLevel &&
-           std::all_of(question.records.begin(), question.records.end(),
+    return std::all_of(question.records.begin(), question.records.end(),
                        [this](const SweepQuestion::Record& each) {
                          return IsNoneOrStoredHere(each.stored_key);
                        });
@@ -118,23 +113,8 @@ class Checker {
     return map_.PartitionOf(HashSlotOf(key)) == number_;
   }
   bool FitsLevel(Database database) const {
-    if (static_cast<int>(database) == kNoEventualDb) {
-      return map_.level >= kSixthLevel;
-    }
-    return database == Database::kStrong || map_.level >= kSecondLevel;
-  }
-  bool FitsLevel(const StrongRecord& record) const {
-    return map_.level >= kSecondLevel ||
-           (record.type == ValueType::kString && !record.expiry_ms.has_value());
-  }
-  bool FitsLevel(const Write& write) const {
-    return FitsLevel(write.database) && FitsLevel(write.record);
-  }
-  bool FitsLevel(const VersionedRecord& record) const {
-    return map_.level >= kSecondLevel ||
-           std::none_of(
-               record.versions.begin(), record.versions.end(),
-               [](const Version& each) { return each.expiry_ms.has_value(); });
+    return static_cast<int>(database) != kNoEventualDb ||
+           map_.level >= kSixthLevel;
   }
   // Whether all writes in the record's clock are by servers of the map.
   bool IsByMembers(const VersionedRecord& record) const {
@@ -153,7 +133,7 @@ class Checker {
   bool AreHere(const std::vector<Write>& records) const {
     return std::all_of(records.begin(), records.end(),
                        [this](const Write& each) {
-                         return IsHere(each.key) && FitsLevel(each) &&
+                         return IsHere(each.key) && FitsLevel(each.database) &&
                                 IsDrawn(each.record.stamp.ballot);
                        });
   }

@@ -22,7 +22,7 @@ inline constexpr uint64_t kMaxNewRounds = uint64_t{1} << 32;
 //   - a ballot has an absurd round;
 //   - a ballot or a clock names a server that never existed;
 //   - a key, or a part of a List, is in another partition;
-//   - a record or its database needs a higher feature level;
+//   - a database needs a higher feature level;
 //   - a call fails CheckForm.
 // `known_round` is the partition's highest round that the worker knows.
 // Requires: the map has the partition, and the message is not of a later epoch.

@@ -153,7 +153,7 @@ std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
   Leader* const leader = SingleCopyLeaderOf(partition, call);
   if (leader == nullptr) return std::nullopt;
   turn_.now = now;
-  absl::Status status = CheckCall(call, *turn_.map);
+  absl::Status status = CheckForm(call, turn_.map->copies);
   if (!status.ok()) return absl::StatusOr<Reply>(std::move(status));
   return leader->RunAlone(call);
 }
@@ -161,12 +161,13 @@ std::optional<absl::StatusOr<Reply>> Worker::RunAlone(Time now,
 std::vector<std::string> Worker::RunAlone(
     Time now, PartitionNumber partition,
     std::span<const Call* const> requests) {
-  requests = {requests.begin(),
-              std::find_if(requests.begin(), requests.end(),
-                           [this](const Call* request) {
-                             return waiting_puts_.MustWait(*request) ||
-                                    !CheckCall(*request, *turn_.map).ok();
-                           })};
+  requests = {
+      requests.begin(),
+      std::find_if(requests.begin(), requests.end(),
+                   [this](const Call* request) {
+                     return waiting_puts_.MustWait(*request) ||
+                            !CheckForm(*request, turn_.map->copies).ok();
+                   })};
   std::vector<std::string> replies;
   if (requests.empty() || turn_.options.run_request == nullptr) return replies;
   Leader* const leader = SingleCopyLeaderOf(partition, *requests[0]);
@@ -347,8 +348,7 @@ void Worker::Take(const Event& event) {
         std::holds_alternative<Found>(message.body) ||
         std::holds_alternative<Merged>(message.body)) {
       turn_.peers.Answered(event.from, turn_.now - message.sent);
-      if (turn_.HasProbes() &&
-          message.partition < turn_.map->partitions.size() &&
+      if (message.partition < turn_.map->partitions.size() &&
           turn_.peers.BeginsToMeasure(event.from, turn_.now)) {
         turn_.Ping(event.from, message.partition);
       }
@@ -450,7 +450,7 @@ bool Worker::IsOfThisMap(const Event& event) {
   if (message.epoch < epoch) {
     // Without an answer the sender would take this server for silent. The epoch
     // of the answer also makes it fetch the map.
-    if (turn_.HasProbes() && IsRequestToOwner(message.body)) {
+    if (IsRequestToOwner(message.body)) {
       turn_.Answer(event.from, message.partition, message.call, Refused());
     }
     const bool is_answer = std::holds_alternative<Done>(message.body) ||
@@ -615,7 +615,7 @@ void Worker::ReadRepair(PartitionNumber partition, Database database,
   const ServerNumber leader = succession_.LeaderOf(partition);
   if (leader == turn_.options.self || turn_.IsSilent(leader, partition)) {
     LeaderOf(partition).ReadRepair(key, database);
-  } else if (!turn_.peers.IsAsked(leader, partition) && turn_.HasProbes()) {
+  } else if (!turn_.peers.IsAsked(leader, partition)) {
     // After a restart, a server without a copy does not know that it has led.
     turn_.Request(leader, partition, CallId(), Refused{Highest(partition)});
     turn_.Ping(leader, partition);
@@ -632,10 +632,6 @@ void Worker::RunForwardedCall(const Event& event) {
   const auto& request = std::get<ClientCall>(event.message.body);
   const PartitionNumber partition = event.message.partition;
   const CallId id = event.message.call;
-  // A Forwarder's call has no epoch, so it does not wait for the next level.
-  if (!CheckLevel(request.call, turn_.map->level).ok()) {
-    return turn_.Answer(event.from, partition, id, Refused());
-  }
   const bool is_eventual = !IsStrong(request.call.database);
   if ((is_eventual || request.relay_to != 0) &&
       event.from != turn_.options.self && (turn_.retires || IsAboutToLeave())) {
@@ -678,7 +674,6 @@ Destination Worker::FindLeader(PartitionNumber partition) {
 }
 
 Destination Worker::RouteCall(PartitionNumber partition) {
-  if (!turn_.HasProbes()) return FindLeader(partition);
   return routes_.Find(partition, succession_.LeaderOf(partition),
                       Highest(partition));
 }
@@ -690,20 +685,14 @@ bool Worker::ShouldLead(ServerNumber from, PartitionNumber partition,
   if (!succession_.MayLead(partition)) return false;
   const auto it = leaders_.find(partition);
   if (it != leaders_.end() && it->second->active()) return true;
-  if (turn_.HasProbes()) {
-    const ServerNumber leader = succession_.LeaderOf(partition);
-    // A leader forwards calls only if its database refuses writes.
-    const bool is_wanted =
-        from == leader ||
-        (request.take_over && request.highest == Highest(partition));
-    return leader == turn_.options.self ||
-           (is_wanted &&
-            routes_.Witness(partition, leader) == Probed::Contact::kSilent);
-  }
-  const ServerNumber leader = FindLeader(partition).server;
-  if (leader == turn_.options.self) return true;
-  return request.take_over && request.highest == Highest(partition) &&
-         turn_.peers.IsQuiet(leader, turn_.now);
+  const ServerNumber leader = succession_.LeaderOf(partition);
+  // A leader forwards calls only if its database refuses writes.
+  const bool is_wanted =
+      from == leader ||
+      (request.take_over && request.highest == Highest(partition));
+  return leader == turn_.options.self ||
+         (is_wanted &&
+          routes_.Witness(partition, leader) == Probed::Contact::kSilent);
 }
 
 Leader& Worker::LeaderOf(PartitionNumber partition) {

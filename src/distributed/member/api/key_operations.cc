@@ -137,7 +137,6 @@ absl::StatusOr<absl::Duration> ResultOfTimeToLive(absl::StatusOr<Reply> reply) {
 }
 
 Call IncrementCall(std::string_view key, int64_t amount) {
-  // The first feature level has this kind, too.
   if (amount == 1) return CallOf(Call::Kind::kIncrement, key);
   return RequestOf(Call::Kind::kWrite, key,
                    {"incrby", key, std::to_string(amount)});

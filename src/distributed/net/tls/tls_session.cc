@@ -100,10 +100,6 @@ absl::StatusOr<std::unique_ptr<TlsSession>> TlsSession::Begin(
   if (role != TlsRole::kAcceptsClient) {
     SSL_set_verify(ssl, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
                    nullptr);
-  }
-  // The connecting end also offers TLS 1.2. That makes its first record longer
-  // than 255 bytes, which version 0.2.0 refuses at once as too long a frame.
-  if (role == TlsRole::kAcceptsServer) {
     SSL_set_min_proto_version(ssl, TLS1_3_VERSION);
   }
   if (role != TlsRole::kConnectsToServer) {

@@ -126,12 +126,10 @@ void Conversation::Run(const resp::Request& request) {
     answer.close = request.kind == resp::Request::Kind::kProtocolError;
     return Begin(AddEntry({}), std::move(answer));
   }
-  if (mode_.has_second_level) {
-    std::string_view key;
-    const CommandInfo* const command =
-        deps_.commands.FindOnOneKey(args, session_, &key);
-    if (command != nullptr) return RunOnOneKey(*command, args, key);
-  }
+  std::string_view key;
+  const CommandInfo* const command =
+      deps_.commands.FindOnOneKey(args, session_, &key);
+  if (command != nullptr) return RunOnOneKey(*command, args, key);
   Entry& entry = AddEntry(args);
   Answer answer = deps_.commands.Run(
       std::vector<std::string>(args.begin(), args.end()), session_);
@@ -166,9 +164,7 @@ bool Conversation::RunPipelinedReads(std::string_view* input, size_t enough) {
   const auto has_room = [&] {
     return wants_input() && replies_.bytes() < enough;
   };
-  if (!entries_.empty() || !mode_.alone || !mode_.has_second_level) {
-    return false;
-  }
+  if (!entries_.empty() || !mode_.alone) return false;
   replies_.set_restricted(NeedsPassword(server_, session_));
   if (!has_room()) return false;
   PipelinedReads& reads = deps_.reads;

@@ -32,7 +32,6 @@ class SinkOfOneCall final : public cluster::ResultSink {
 
 void LateWork::Start(ServerFacts* facts) {
   const std::shared_ptr<LateWork> self = shared_from_this();
-  facts->has_second_level = [self] { return self->HasSecondLevel(); };
   const auto submit = [self](cluster::Call call, absl::Duration timeout,
                              SharedWatches::Done done) {
     self->Submit(std::move(call), timeout, std::move(done));
@@ -91,11 +90,6 @@ void LateWork::Submit(cluster::Call call, absl::Duration timeout,
 bool LateWork::IsLarge(const cluster::Call& call) {
   MutexLock lock(mu_);
   return !stopped_ && LargeBytesOf(call, keys_.large_keys()) != 0;
-}
-
-bool LateWork::HasSecondLevel() {
-  MutexLock lock(mu_);
-  return stopped_ || keys_.mode().has_second_level;
 }
 
 void LateWork::Compute(std::function<void()> task) {

@@ -23,7 +23,7 @@ class LateWork : public std::enable_shared_from_this<LateWork> {
   // `keys` lives until Stop has returned.
   explicit LateWork(cluster::KeyAccess& keys) : keys_(keys) {}
 
-  // Starts the thread, and sets `has_second_level`, `call` and `compute`. It
+  // Starts the thread, and sets `call` and `compute`. It
   // throws if there is no thread.
   void Start(ServerFacts* facts);
   // Waits for the task that runs, and drops the others. Calls fail from now on.
@@ -33,7 +33,6 @@ class LateWork : public std::enable_shared_from_this<LateWork> {
   void Submit(cluster::Call call, absl::Duration timeout,
               std::function<void(CallResult)> done);
   bool IsLarge(const cluster::Call& call);
-  bool HasSecondLevel();
   void Compute(std::function<void()> task);
   void Run();
 

@@ -139,15 +139,6 @@ std::string WrongDatabaseError(std::string_view what,
       kEventualDbAdvice);
 }
 
-std::string SecondLevelError(std::string_view what, bool is_ready) {
-  if (!is_ready) {
-    return "TRYAGAIN nothing was written: this server is not ready yet";
-  }
-  return absl::StrCat("ERR ", ToAbsl(what),
-                      " needs feature level 2, which the cluster gets when all "
-                      "servers are upgraded and none has --keep-level");
-}
-
 const CommandInfo* Commands::FindOnOneKey(commands::Arguments args,
                                           const Session& session,
                                           std::string_view* key) {

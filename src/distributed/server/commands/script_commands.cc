@@ -102,10 +102,6 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
 };
 
 void RunEval(Invocation& call) {
-  if (!call.server.has_second_level()) {
-    return call.reply.Error(
-        SecondLevelError(TypedName(call.info), call.server.ready()));
-  }
   std::unique_ptr<ScriptCall> script = ScriptCall::Parse(call);
   if (script == nullptr) return;
   call.answer.late =

@@ -89,8 +89,6 @@ std::string RefusalInMulti(const Invocation& call) {
     if (!cluster::IsStrong(session.database)) {
       return WrongDatabaseError("MULTI", cluster::Database::kStrong);
     }
-    if (!call.server.has_second_level())
-      return SecondLevelError("MULTI", call.server.ready());
     return call.info.on_keys == nullptr ? "" : RefusalOfKeysInMulti(call);
   }
   if (call.info.name == "select") {
@@ -293,8 +291,6 @@ void RunWatch(Invocation& call) {
     return call.reply.Error(
         WrongDatabaseError("WATCH", cluster::Database::kStrong));
   }
-  if (!call.server.has_second_level())
-    return call.reply.Error(SecondLevelError("WATCH", call.server.ready()));
   if (const absl::Status fits = cluster::CheckSize(fetch); !fits.ok()) {
     return call.reply.Error(CallErrorText(fits));
   }

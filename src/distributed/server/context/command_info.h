@@ -144,10 +144,6 @@ std::string WrongDatabaseError(std::string_view what,
                                cluster::Database database,
                                int eventual_db = cluster::kNoEventualDb);
 
-// The same for what needs the second feature level. A server that is not
-// ready may not know the level yet, and says TRYAGAIN.
-std::string SecondLevelError(std::string_view what, bool is_ready = true);
-
 }  // namespace lissom::server
 
 #endif  // LISSOM_SRC_DISTRIBUTED_SERVER_CONTEXT_COMMAND_INFO_H_

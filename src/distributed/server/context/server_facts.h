@@ -96,9 +96,7 @@ struct ServerFacts {
   std::function<void(absl::Duration timeout, std::function<void(absl::Status)>)>
       sweep = nullptr;
 
-  // The ClientPort sets these three. They may be called after it is gone.
-  // Whether the cluster has the second feature level.
-  std::function<bool()> has_second_level = [] { return true; };
+  // The ClientPort sets these two. They may be called after it is gone.
   // For late replies. It has the contract of cluster::Node::Submit.
   std::function<void(cluster::Call, absl::Duration timeout,
                      std::function<void(absl::StatusOr<cluster::Reply>)>)>

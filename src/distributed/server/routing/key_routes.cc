@@ -143,17 +143,13 @@ class SplitCalls final : public KeyCalls {
 };
 
 // Why no call can be made for these keys. Empty: calls can be made.
-std::string RefusalOfKeys(const Invocation& call, const commands::Keys& keys) {
+std::string RefusalOfKeys(const commands::Keys& keys) {
   for (const std::string_view key : keys) {
     if (key.size() <= cluster::kMaxKeyBytes) continue;
     return CallErrorText(
         cluster::CheckSize({.key = std::string(key), .value = {}}));
   }
-  if (call.session.database <= cluster::Database::kEventual ||
-      call.server.has_second_level()) {
-    return "";
-  }
-  return SecondLevelError("this database", call.server.ready());
+  return "";
 }
 
 std::string SeveralKeysError(const CommandInfo& command) {
@@ -166,12 +162,9 @@ std::string SeveralKeysError(const CommandInfo& command) {
 
 // `key` is as for SplitCalls.
 void AnswerBySplitCalls(Invocation& call, size_t key) {
-  CallTarget target = TargetOf(call.session);
-  target.has_expiries = call.server.has_second_level();
+  const CallTarget target = TargetOf(call.session);
   std::optional<uint64_t> plain_ms;
-  if (!cluster::IsStrong(target.database) || !call.server.has_second_level()) {
-    plain_ms = WallMillis(call.server);
-  }
+  if (!cluster::IsStrong(target.database)) plain_ms = WallMillis(call.server);
   auto calls = std::make_unique<SplitCalls>(
       *call.info.on_keys, std::move(call.arguments), key, target, plain_ms);
   if (plain_ms.has_value()) {
@@ -179,8 +172,9 @@ void AnswerBySplitCalls(Invocation& call, size_t key) {
     if (first.form == PlainCall::Form::kError) {
       return call.reply.Raw(first.error);
     }
-    const std::string refusal = RefusalOfPlainCall(first, call);
-    if (!refusal.empty()) return call.reply.Error(refusal);
+    if (first.form == PlainCall::Form::kImpossible) {
+      return call.reply.Error(RefusalOfPlainCall(first, call.info));
+    }
   }
   call.answer.calls = std::move(calls);
 }
@@ -196,7 +190,7 @@ void RouteKeyCommand(Invocation& call) {
     commands::Key absent({}, {.now_ms = WallMillis(call.server)});
     return commands::Run(command, absent, args, call.reply);
   }
-  const std::string refusal = RefusalOfKeys(call, keys);
+  const std::string refusal = RefusalOfKeys(keys);
   if (!refusal.empty()) return call.reply.Error(refusal);
   if (command.split != commands::Split::kNever) {
     return AnswerBySplitCalls(call, 0);

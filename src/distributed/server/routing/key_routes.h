@@ -5,8 +5,8 @@
 //   several keys, only read     FetchAndRead
 //   several keys, written       refused
 //
-// The eventual database and the first feature level have no requests. There a
-// PlainCall takes the place of each.
+// The eventual database has no requests. There a PlainCall takes the place of
+// each.
 #ifndef LISSOM_SRC_DISTRIBUTED_SERVER_ROUTING_KEY_ROUTES_H_
 #define LISSOM_SRC_DISTRIBUTED_SERVER_ROUTING_KEY_ROUTES_H_
 

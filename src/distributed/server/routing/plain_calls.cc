@@ -20,36 +20,8 @@ cluster::Call NewPlainCall(cluster::Call::Kind kind, const CallTarget& target,
   return call;
 }
 
-// For a command that has looked at its key.
-void PlanCallOfItsOwn(std::string_view name, commands::Arguments args,
-                      PlainCall* plain) {
-  using cluster::Call;
-  Call& call = plain->call;
-  plain->form = PlainCall::Form::kNumber;
-  if (name == "del" || name == "unlink") {
-    call.kind = Call::Kind::kDelete;
-  } else if (name == "incr") {
-    call.kind = Call::Kind::kIncrement;
-  } else if (name == "setnx") {
-    call.condition = Call::Condition::kIfAbsent;
-    call.value = args[2];
-  } else {
-    plain->form = PlainCall::Form::kImpossible;
-  }
-  if (name != "set") return;
-  size_t others = 0;
-  for (const std::string_view option : args.subspan(3)) {
-    if (commands::IsWord(option, "nx")) {
-      call.condition = Call::Condition::kIfAbsent;
-    } else if (commands::IsWord(option, "xx")) {
-      call.condition = Call::Condition::kIfPresent;
-    } else {
-      ++others;
-    }
-  }
-  if (others > 0) return;
-  plain->form = PlainCall::Form::kOkOrNull;
-  call.value = args[2];
+bool IsSetCondition(std::string_view word) {
+  return commands::IsWord(word, "nx") || commands::IsWord(word, "xx");
 }
 
 }  // namespace
@@ -62,11 +34,9 @@ cluster::Call NewCall(cluster::Call::Kind kind, const ServerFacts& server,
                       const Session& session) {
   cluster::Call call =
       NewPlainCall(kind, TargetOf(session), WallMillis(server));
-  call.any_replica = session.any_replica &&
-                     cluster::IsStrong(session.database) &&
-                     (kind == cluster::Call::Kind::kGet ||
-                      kind == cluster::Call::Kind::kRead) &&
-                     server.has_second_level();
+  call.any_replica =
+      session.any_replica && cluster::IsStrong(session.database) &&
+      (kind == cluster::Call::Kind::kGet || kind == cluster::Call::Kind::kRead);
   return call;
 }
 
@@ -94,14 +64,20 @@ PlainCall PlanPlainCall(const commands::Command& command,
   resp::Writer out(&reply, target.protocol);
   commands::Run(command, key, args, out);
   if (key.needs_value()) {
-    PlanCallOfItsOwn(command.name, args, &plain);
+    if (command.name == "del" || command.name == "unlink") {
+      plain.form = PlainCall::Form::kNumber;
+      plain.call.kind = Kind::kDelete;
+    } else if (command.name == "set") {
+      plain.has_condition =
+          std::ranges::any_of(args.subspan(3), IsSetCondition);
+    }
   } else if (!key.changed()) {
     plain.form = PlainCall::Form::kError;
     plain.error = std::move(reply);
   } else if (reply == "+OK\r\n" && key.type() == cluster::ValueType::kString) {
     plain.form = PlainCall::Form::kOk;
     cluster::StrongRecord record = std::move(key).ToRecord();
-    if (!record.value.has_value() && target.has_expiries) {
+    if (!record.value.has_value()) {
       // The expiry has passed by a clock that may be wrong. Readers judge it.
       commands::Key timeless = commands::Key::Unknown({.now_ms = 0});
       commands::Run(command, timeless, args, out);
@@ -114,26 +90,12 @@ PlainCall PlanPlainCall(const commands::Command& command,
   return plain;
 }
 
-std::string RefusalOfPlainCall(const PlainCall& plain, const Invocation& call) {
-  const bool is_impossible = plain.form == PlainCall::Form::kImpossible;
-  const bool has_condition =
-      plain.call.condition != cluster::Call::Condition::kNone;
-  const bool is_set = call.info.name == "set";
-  if (!cluster::IsStrong(call.session.database) &&
-      (is_impossible || has_condition ||
-       plain.call.kind == cluster::Call::Kind::kIncrement)) {
-    return WrongDatabaseError(!is_set         ? TypedName(call.info)
-                              : has_condition ? "SET with NX or XX"
-                                              : "SET with GET or KEEPTTL",
-                              cluster::Database::kStrong);
-  }
-  if (!is_impossible &&
-      (!plain.call.expiry_ms.has_value() || call.server.has_second_level())) {
-    return "";
-  }
-  return SecondLevelError(
-      is_set ? "SET with GET or an expiry" : TypedName(call.info),
-      call.server.ready());
+std::string RefusalOfPlainCall(const PlainCall& plain,
+                               const CommandInfo& command) {
+  return WrongDatabaseError(command.name != "set" ? TypedName(command)
+                            : plain.has_condition ? "SET with NX or XX"
+                                                  : "SET with GET or KEEPTTL",
+                            cluster::Database::kStrong);
 }
 
 void WritePlainReply(PlainCall::Form form, const cluster::Reply& reply,
@@ -145,7 +107,7 @@ void WritePlainReply(PlainCall::Form form, const cluster::Reply& reply,
   } else if (form == PlainCall::Form::kNumber) {
     out.Integer(reply.number);
   } else {
-    form == PlainCall::Form::kOk || reply.number != 0 ? out.Ok() : out.Null();
+    out.Ok();
   }
 }
 

@@ -1,10 +1,9 @@
-// Plain calls are those that need no request: kGet, kSet, kDelete and
-// kIncrement. The eventual database and the first feature level have no others.
+// Plain calls are those that need no request: kGet, kSet and kDelete. The
+// eventual database has no others.
 //
 // A command that only reads runs at this server, on the value of a kGet. One
 // that writes without looking at the value runs here, too, and its outcome
-// becomes a kSet or a kDelete. DEL, INCR, SETNX and SET with NX or XX have
-// calls of their own. No other command can run.
+// becomes a kSet or a kDelete, as DEL does. No other command can run.
 #ifndef LISSOM_SRC_DISTRIBUTED_SERVER_ROUTING_PLAIN_CALLS_H_
 #define LISSOM_SRC_DISTRIBUTED_SERVER_ROUTING_PLAIN_CALLS_H_
 
@@ -25,7 +24,6 @@ struct CallTarget {
   cluster::Consistency level = {};
   resp::Protocol protocol = resp::Protocol::kResp2;
   bool any_replica = false;
-  bool has_expiries = false;  // The cluster's level has them.
 };
 inline CallTarget TargetOf(const Session& session) {
   return {.database = session.database,
@@ -49,14 +47,14 @@ struct PlainCall {
     kError,       // Its arguments are wrong.
     kImpossible,  // It needs a request.
     kRead,
-    kOk,        // The reply is OK.
-    kOkOrNull,  // The same, if the call has set the value.
-    kNumber,    // The reply is the call's number.
+    kOk,      // The reply is OK.
+    kNumber,  // The reply is the call's number.
   };
 
   Form form = Form::kImpossible;
-  cluster::Call call = {};  // Without its key.
-  std::string error = {};   // kError: the reply.
+  cluster::Call call = {};     // Without its key.
+  std::string error = {};      // kError: the reply.
+  bool has_condition = false;  // kImpossible: it has NX or XX.
 };
 
 // `args` name one key.
@@ -64,8 +62,9 @@ PlainCall PlanPlainCall(const commands::Command& command,
                         commands::Arguments args, const CallTarget& target,
                         uint64_t now_ms);
 
-// Why the session's database cannot take `plain`. Empty: it can.
-std::string RefusalOfPlainCall(const PlainCall& plain, const Invocation& call);
+// Returns the error for a call of the form kImpossible.
+std::string RefusalOfPlainCall(const PlainCall& plain,
+                               const CommandInfo& command);
 
 void WritePlainReply(PlainCall::Form form, const cluster::Reply& reply,
                      const commands::Command& command, commands::Arguments args,

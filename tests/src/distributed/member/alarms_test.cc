@@ -21,10 +21,7 @@ using ::testing::Not;
 
 class AlarmsTest : public testing::Test {
  protected:
-  AlarmsTest() {
-    map_->level = cluster::kSecondLevel;
-    status_.reports.assign(3, {.is_known = true});
-  }
+  AlarmsTest() { status_.reports.assign(3, {.is_known = true}); }
   std::vector<std::string> Names() const {
     std::vector<std::string> names;
     for (const Alarm& alarm : FindAlarms(status_)) {
@@ -76,8 +73,6 @@ TEST_F(AlarmsTest, AServerIsUnhealthyUntilItReportsThatItHasCaughtUp) {
   EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("writes in 5 partitions"));
   status_.reports[2] = {};
   EXPECT_THAT(DescribeUnhealthy(status_), HasSubstr("3 has not reported"));
-  map_->level = cluster::kFirstLevel;  // It has no reports.
-  EXPECT_EQ(DescribeUnhealthy(status_), "");
 }
 
 TEST_F(AlarmsTest, TheTextHasATableAndTheAlarms) {

@@ -135,17 +135,14 @@ TEST(FindPlace, TheListMayBeTheFirstOrThePresentOne) {
 }
 
 TEST(FindPlace, OptionsMustNotContradictTheCluster) {
-  cluster::Map map = ClusterOf(kThree);
-  map.level = cluster::kFirstLevel;
+  const cluster::Map map = ClusterOf(kThree);
   struct Row {
     std::string words;  // Of the message.
     std::function<void(MemberOptions&)> change;
   };
   const std::vector<Row> rows = {
-      {"127.0.0.1:7,127.0.0.2:7,127.0.0.3:7, and the list now is 127.0.0.1:7,"
-       "127.0.0.3:7,127.0.0.2:7",
-       [](auto& o) { std::swap(o.servers[1], o.servers[2]); }},
-      {"and the list now is 127.0.0.1:7", [](auto& o) { o.servers.resize(1); }},
+      {"127.0.0.1:7,127.0.0.2:7,127.0.0.3:7, and the list now is 127.0.0.1:7",
+       [](auto& o) { o.servers.resize(1); }},
       {"and the list now is",
        [](auto& o) { o.servers.push_back("127.0.0.4:7"); }},
       {"with 3 copies of 64 partitions, not with 1 of 64",
@@ -162,7 +159,7 @@ TEST(FindPlace, OptionsMustNotContradictTheCluster) {
   }
 }
 
-TEST(FindPlace, AtTheSecondLevelAllAddressesMayBeNew) {
+TEST(FindPlace, AllAddressesMayBeNew) {
   const cluster::Map map = ClusterOf(kThree);
   MemberOptions options = OptionsOf("a:7", {"a:7", "b:7", "c:7"});
   EXPECT_OK(FindPlace(options, &map));

@@ -25,6 +25,15 @@ using ::testing::StartsWith;
 
 // --- One server --------------------------------------------------------------
 
+TEST(Member, KeepLevelCreatesAClusterThatServes) {
+  Directory directory("127.0.0.1:0");
+  directory.options.keep_level = true;
+  const std::unique_ptr<Member> member = directory.Open();
+  ASSERT_NE(member, nullptr);
+  EXPECT_EQ(member->map()->level, cluster::kMinLevel);
+  EXPECT_OK(CallOnce(*member, Set("k", "v")));
+}
+
 TEST(Member, AServerOfOneKeepsItsKeysAtAnotherAddress) {
   Directory directory("127.0.0.1:0");
   std::unique_ptr<Member> member = directory.Open();
@@ -231,9 +240,7 @@ TEST_F(ThreeMembers, TakeANewRackAndNameAtARestart) {
   EXPECT_EQ(Submit(member(1), Get("k"))->value, "v");
 }
 
-// The first level allows no new addresses.
 TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
-  directories_[0].options.keep_level = true;
   StartAll();
   ASSERT_OK(Submit(member(1), Set("k", "v")));
   for (std::unique_ptr<Member>& member : members_) member.reset();
@@ -243,16 +250,12 @@ TEST_F(ThreeMembers, RefuseOptionsThatTheDirectoryContradicts) {
     std::function<void(MemberOptions&)> change;
   };
   const std::vector<Row> rows = {
-      {"this directory belongs to server 1 of a cluster, which is at 127.0.0.1",
-       [&](auto& o) { o.address = addresses_[1]; }},
-      {"and the list now is",
-       [](auto& o) { std::swap(o.servers[1], o.servers[2]); }},
       {"and the list now is", [](auto& o) { o.servers = {o.address}; }},
       {"with 3 copies of 64 partitions, not with 1 of 64",
        [](auto& o) { o.copies = 1; }},
       {"with 3 copies of 64 partitions, not with 3 of 128",
        [](auto& o) { o.partitions = 128; }},
-      {"start it at the address that it had",
+      {"name a port other than 0",
        [](auto& o) {
          o.servers.clear();
          o.address = "127.0.0.1:0";

@@ -44,7 +44,7 @@ class FakeCluster final : public cluster::KeyAccess {
   explicit FakeCluster(std::shared_ptr<Clock> clock = Clock::System())
       : clock_(std::move(clock)) {}
 
-  // It begins as a cluster of several servers, at the second level.
+  // It begins as a cluster of several servers.
   void set_mode(Mode mode) {
     MutexLock lock(mu_);
     mode_ = mode;
@@ -251,7 +251,7 @@ class FakeCluster final : public cluster::KeyAccess {
   const std::shared_ptr<Clock> clock_;
   mutable Mutex mu_;
   CondVar changed_;
-  Mode mode_ ABSL_GUARDED_BY(mu_) = {.has_second_level = true};
+  Mode mode_ ABSL_GUARDED_BY(mu_);
   std::map<std::pair<cluster::Database, std::string>, cluster::StrongRecord>
       records_ ABSL_GUARDED_BY(mu_);
   uint64_t seed_ ABSL_GUARDED_BY(mu_) = 0;
@@ -266,7 +266,7 @@ class FakeCluster final : public cluster::KeyAccess {
 // What a ClientPort has, but for the sockets. Threads: thread-compatible.
 class FakeServer {
  public:
-  // It sets `has_second_level` and `compute`, and `call` if that is null.
+  // It sets `compute`, and `call` if that is null.
   explicit FakeServer(ServerFacts facts)
       : cluster_(facts.clock), commands_(Completed(std::move(facts))) {}
 
@@ -292,9 +292,6 @@ class FakeServer {
   };
 
   ServerFacts Completed(ServerFacts facts) {
-    facts.has_second_level = [this] {
-      return cluster_.mode().has_second_level;
-    };
     facts.compute = [this](std::function<void()> task) {
       tasks_.push_back(std::move(task));
     };

@@ -417,6 +417,8 @@ TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
   ExpectAllKeys(port(5), keys);  // The spare forwards all commands.
 }
 
+// In the sample of 0.5.0, this pair has no majority of the voters, so it cannot
+// raise the feature level.
 // Server 3 has missed the last writes, so each of them is on one disk only.
 TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutAThirdCopy) {
   const std::vector<Key> keys = Copy("killed");
@@ -478,6 +480,9 @@ TEST_P(ReleasedPair, HasAllKeysWithoutServer3) { ExpectAllKeysWithOnly(1, 4); }
 
 TEST_P(ReleasedPair, HasAllKeysWithoutServer4) { ExpectAllKeysWithOnly(1, 3); }
 
+// The pair of 0.3.0 raises the feature level without the third server.
+INSTANTIATE_TEST_SUITE_P(OfVersion030, ReleasedPair,
+                         ::testing::Values("cluster-2"));
 INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedPair,
                          ::testing::Values("cluster-5"));
 

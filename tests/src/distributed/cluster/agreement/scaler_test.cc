@@ -24,7 +24,6 @@ using ::testing::StartsWith;
 class ScalerTest : public testing::Test {
  protected:
   ScalerTest() {
-    map_.level = kSecondLevel;
     for (const ServerNumber spare : {4u, 5u}) {
       MapChange join = Joining(map_);
       join.joining.weight = 0;

@@ -25,8 +25,8 @@ bool IsCompleteWithout(const Map& map, ServerNumber server) {
   return CheckMayLeaveOut(map, {server}, /*majority=*/false, Rule::kNone).ok();
 }
 
-Map WithRouter(FeatureLevel level) {
-  const Map map = StartAtLevel(CreatedMap(3), level);
+Map WithRouter() {
+  const Map map = CreatedMap(3);
   MapChange join = Joining(map);
   join.joining.weight = 0;
   return *Apply(map, join);
@@ -43,8 +43,7 @@ TEST(BackupRequest, CountsReplicasAsWritesDo) {
 }
 
 TEST(BackupRequest, NeedsARouterOnlyIfItMayHaveHadData) {
-  EXPECT_FALSE(IsCompleteWithout(WithRouter(kSecondLevel), 4));
-  const Map map = *DecodeMap(EncodeMap(WithRouter(kThirdLevel)));
+  const Map map = *DecodeMap(EncodeMap(WithRouter()));
   EXPECT_TRUE(IsCompleteWithout(map, 4));
   EXPECT_FALSE(IsCompleteWithout(map, 3));
   const Map again = *Apply(*Apply(map, Weighing(4, 100)), Weighing(4, 0));

@@ -33,7 +33,6 @@ class BackupWriterTest : public testing::Test {
     options_.create_if_missing = true;
     options_.file_system = files_;
     db_ = *DB::Open(options_, "/db");
-    map_.level = kSecondLevel;
     Store(*BeginBackup(map_, "monday", 7));
     Restart();
   }

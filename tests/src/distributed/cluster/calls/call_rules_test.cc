@@ -147,23 +147,6 @@ TEST(Call, ARequestChangesTheKeyOnlyInAWrite) {
   }
 }
 
-TEST(Call, AllThatIsNewNamesItsLevel) {
-  std::vector<Call> calls(8);
-  calls[0].kind = Kind::kRead;
-  calls[1].kind = Kind::kWrite;
-  calls[2].kind = Kind::kFetch;
-  calls[3].condition = Condition::kIfSame;
-  calls[4].database = Database{2};
-  calls[5].type = ValueType::kSet;
-  calls[6].expiry_ms = 1;
-  calls[7].any_replica = true;
-  for (const Call& call : calls) {
-    EXPECT_THAT(CheckLevel(call, kFirstLevel).ToString(),
-                ContainsRegex("^FAILED_PRECONDITION: .* feature level 2"));
-    EXPECT_OK(CheckLevel(call, kSecondLevel));
-  }
-}
-
 TEST(Call, ImpossibleOnesAreRefused) {
   std::vector<Call> calls(5);
   calls[0].database = Database{kDatabaseCount};

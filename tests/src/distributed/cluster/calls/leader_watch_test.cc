@@ -15,7 +15,6 @@ constexpr ServerNumber kLeader = 2;
 
 std::shared_ptr<const Map> MapWithProbes() {
   Map map;
-  map.level = kSecondLevel;
   map.partitions.assign(2, PartitionMap::Of(1, {1, 2, 3}));
   return std::make_shared<const Map>(std::move(map));
 }

@@ -26,12 +26,10 @@ TEST(Peers, AServerWithABrokenLinkIsSilentUntilTheLinkOpens) {
   peers.Asked(2, At(1000));
   peers.Lost(2);
   EXPECT_TRUE(peers.IsSilent(2, At(1000)));
-  EXPECT_TRUE(peers.IsQuiet(2, At(1000)));
   // Its own link works, so it is alive. That does not help to reach it.
   peers.Heard(2, At(3000));
   peers.Lost(2);  // One more attempt has failed.
   EXPECT_TRUE(peers.IsSilent(2, At(3000)));
-  EXPECT_FALSE(peers.IsQuiet(2, At(3000)));
   peers.Linked(2);
   EXPECT_FALSE(peers.IsSilent(2, At(3000)));
   // It did not answer late: the timeout has not grown.
@@ -146,14 +144,6 @@ TEST(Peers, AnAnswerIsDueAfterTwoUsualRoundTrips) {
   EXPECT_EQ(peers.DueAt(2, At(1000)), At(1090));
   peers.Asked(2, At(1000), size_t{16} << 20);
   EXPECT_EQ(peers.DueAt(2, At(1000)), At(2090));
-}
-
-TEST(Peers, AServerIsQuietWhenNothingCame) {
-  Peers peers;
-  EXPECT_TRUE(peers.IsQuiet(2, At(0)));
-  peers.Heard(2, At(0));
-  EXPECT_FALSE(peers.IsQuiet(2, At(250)));
-  EXPECT_TRUE(peers.IsQuiet(2, At(251)));
 }
 
 }  // namespace

@@ -48,7 +48,6 @@ size_t Replace(std::span<const std::string_view> requests, KeyState& key,
 class WaitingPutsTest : public testing::Test {
  protected:
   WaitingPutsTest() {
-    map_->level = kSecondLevel;
     Send(1, Kind::kSet, "old");
     EXPECT_THAT(RunTurn(/*lacks_space=*/false), ElementsAre("done"));
   }

@@ -42,7 +42,6 @@ class AddressBookTest : public testing::Test {
     options.file_system = std::make_shared<MemoryFileSystem>();
     options.info_log = std::make_shared<NullLogger>();
     db_ = DB::Open(options, "/db").value();
-    map_.level = kSecondLevel;
     for (const Server& server : map_.servers) {
       Start({.server = server.number}, server.address);
     }
@@ -263,15 +262,6 @@ TEST_F(AddressBookTest, AMovedServerThatFindsNoOtherDoesNotWork) {
   Run(30);
   EXPECT_FALSE(At("t2").ready());
   EXPECT_THAT(ProblemAt("t2"), HasSubstr("server 2 has moved to t2"));
-}
-
-TEST_F(AddressBookTest, TheFirstLevelSendsNoAddress) {
-  map_.level = kFirstLevel;
-  Start(Stop("s1"), "s1", {"t2"});
-  Stop("s2");
-  Run(2);
-  EXPECT_EQ(At("s1").OwnHello().address, "");
-  EXPECT_EQ(At("s1").addresses().Links().size(), 2u);
 }
 
 }  // namespace

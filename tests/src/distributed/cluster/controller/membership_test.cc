@@ -328,13 +328,24 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
 
 TEST_F(MembershipTest, TheClusterBeginsAtTheLevelThatAllOffer) {
   Hello old = members_[3]->OwnHello();
-  old.levels = kOnlyFirstLevel;
+  old.levels = {kFirstLevel, kMinLevel, kMinLevel};
   EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
   EXPECT_TRUE(absl::IsUnavailable(members_[1]->Check(old, kNow)));
-  EXPECT_EQ(members_[1]->TakeLearned()->level, kFirstLevel);
+  EXPECT_EQ(members_[1]->TakeLearned()->level, kMinLevel);
   EXPECT_TRUE(absl::IsUnavailable(Handshake(3, 1)));  // It is new now.
   Create();
   EXPECT_EQ(members_[3]->map()->level, kMaxLevel);
+}
+
+// The rise to kMinLevel relies on this, because it does not wait for them.
+TEST_F(MembershipTest, ReleasesWithoutTheLowestLevelAreAlwaysRejected) {
+  Hello hello = members_[2]->OwnHello();
+  for (FeatureLevel level = kFirstLevel; level < kMinLevel; ++level) {
+    hello.levels = {kFirstLevel, level, level};
+    const absl::Status status = members_[1]->Check(hello, kNow);
+    EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+    EXPECT_THAT(std::string(status.message()), HasSubstr("before 0.6.0"));
+  }
 }
 
 TEST_F(MembershipTest, ServersOfOtherLevelsAreRefusedByName) {
@@ -346,7 +357,8 @@ TEST_F(MembershipTest, ServersOfOtherLevelsAreRefusedByName) {
   };
   Hello hello = members_[2]->OwnHello();
   for (const LevelRange& levels :
-       {kOnlyFirstLevel, LevelRange{kMaxLevel + 1, 9, 9}}) {
+       {LevelRange{kFirstLevel, kMinLevel, kMinLevel},
+        LevelRange{kMaxLevel + 1, 9, 9}}) {
     hello.levels = levels;
     expect_refusal(members_[1]->Check(hello, kNow));
     Hello joining = {.directory = 9,

@@ -80,8 +80,7 @@ TEST(NodePlace, UntilTheClusterExistsTheListMayBeCorrected) {
 }
 
 TEST(NodePlace, TheMapOfAClusterCounts) {
-  const Map map =
-      CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}, kFirstLevel);
+  const Map map = CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13});
   const StoredPlace stored = PlaceIn(map);
   for (const NodeOptions& options :
        {OptionsOf("a"), OptionsOf("a", ListOf({"a"})), JoinAt("a")}) {
@@ -89,28 +88,26 @@ TEST(NodePlace, TheMapOfAClusterCounts) {
     ASSERT_OK(place);
     EXPECT_EQ(place->map, stored.map);
   }
-  EXPECT_THAT(Refusal(stored, OptionsOf("b")),
-              HasSubstr("belongs to server 1 of a cluster, which is at a, and "
-                        "not at b"));
 }
 
 // It is the only voter, and nobody else has to find it.
 TEST(NodePlace, AServerOfOneMayMove) {
-  Map map = CreateCluster(ListOf({"a"}), {11}, kFirstLevel);
+  Map map = CreateCluster(ListOf({"a"}), {11});
   auto place = Choose(PlaceIn(map), OptionsOf("b"));
   ASSERT_OK(place);
   EXPECT_EQ(place->map->servers[0].address, "b");
   EXPECT_EQ(place->map->version, map.version + 1);
 
   map.servers.push_back({.number = 2, .address = "c", .directory = 12});
-  EXPECT_THAT(Refusal(PlaceIn(map), OptionsOf("b")), HasSubstr("not at b"));
+  EXPECT_EQ(Choose(PlaceIn(map), OptionsOf("b"))->map->version, map.version);
   map.servers[1].state = Server::State::kGone;
-  EXPECT_OK(Choose(PlaceIn(map), OptionsOf("b")));
+  EXPECT_EQ(Choose(PlaceIn(map), OptionsOf("b"))->map->version,
+            map.version + 1);
 }
 
-TEST(NodePlace, AtTheSecondLevelAnyServerMayMove) {
-  const StoredPlace stored = PlaceIn(
-      CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}, kSecondLevel));
+TEST(NodePlace, AnyServerMayMove) {
+  const StoredPlace stored =
+      PlaceIn(CreateCluster(ListOf({"a", "b", "c"}), {11, 12, 13}));
   const auto place = Choose(stored, OptionsOf("b"));
   ASSERT_OK(place);
   EXPECT_EQ(place->map, stored.map);  // Only the voters change it.

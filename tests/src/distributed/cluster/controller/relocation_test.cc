@@ -13,15 +13,14 @@ namespace {
 
 using ::testing::HasSubstr;
 
-Map MapAt(FeatureLevel level) {
+Map MapWithRack() {
   Map map = CreatedMap(3);
-  map.level = level;
   map.servers[0].rack = "r1";
   return map;
 }
 
 TEST(Relocation, ChangesOnlyWhatTheServerNames) {
-  const Map map = MapAt(kSecondLevel);
+  const Map map = MapWithRack();
   EXPECT_FALSE(FindRelocation(map, 1, {.address = "s1"}).has_value());
   const Location wanted = {.address = "new", .data_center = "north"};
   const absl::StatusOr<Map> next =
@@ -34,7 +33,7 @@ TEST(Relocation, ChangesOnlyWhatTheServerNames) {
 }
 
 TEST(Relocation, ADashClearsARackOrADataCentre) {
-  Map map = MapAt(kSecondLevel);
+  Map map = MapWithRack();
   map.servers[0].data_center = "north";
   const Location wanted = {.rack = "-", .data_center = "-"};
   map = Apply(map, FindRelocation(map, 1, wanted).value()).value();
@@ -43,21 +42,12 @@ TEST(Relocation, ADashClearsARackOrADataCentre) {
 }
 
 TEST(Relocation, TwoServersCanSwapTheirAddresses) {
-  const Map map = MapAt(kSecondLevel);
+  const Map map = MapWithRack();
   const absl::StatusOr<Map> next =
       Apply(map, FindRelocation(map, 1, {.address = "s2"}).value());
   ASSERT_OK(next);
   EXPECT_EQ(next->servers[0].address, "s2");
   EXPECT_EQ(next->servers[1].address, "s1");
-}
-
-TEST(Relocation, NeedsTheSecondLevel) {
-  const Location wanted = {.address = "new"};
-  EXPECT_FALSE(FindRelocation(MapAt(kFirstLevel), 1, wanted).has_value());
-  const MapChange change =
-      FindRelocation(MapAt(kSecondLevel), 1, wanted).value();
-  EXPECT_THAT(std::string(Apply(MapAt(kFirstLevel), change).status().message()),
-              HasSubstr("needs feature level 2"));
 }
 
 }  // namespace

@@ -24,7 +24,6 @@ class SweepsTest : public testing::Test, private Transport, private Logger {
   static constexpr PartitionNumber kPartitions = 64;
 
   SweepsTest() {
-    map_.level = kSecondLevel;
     options_.address = "s1";
     options_.log = std::shared_ptr<Logger>(files_, static_cast<Logger*>(this));
     options_.measure_disk = [this] { return disk_; };

@@ -49,6 +49,10 @@ class HintedHandoffTest : public testing::Test {
     EXPECT_OK(store_.Commit());
     std::vector<Outgoing> sent = std::exchange(output_.requests, {});
     std::erase_if(sent, [this](const Outgoing& each) {
+      if (std::holds_alternative<Probe>(each.message.body)) {
+        ++probes_;
+        return true;
+      }
       if (!std::holds_alternative<List>(each.message.body)) return false;
       turn_.peers.Heard(each.to, turn_.now);
       turn_.peers.HeardAbout(each.to, each.message.partition, turn_.now);
@@ -59,6 +63,7 @@ class HintedHandoffTest : public testing::Test {
   // The owner has stored what it was sent.
   void Answer(const Outgoing& request) {
     turn_.peers.Heard(request.to, turn_.now);
+    turn_.peers.HeardAbout(request.to, request.message.partition, turn_.now);
     calls_.Take(request.to, request.message.call,
                 std::optional<VersionedRecord>());
     ASSERT_OK(store_.Commit());
@@ -68,6 +73,7 @@ class HintedHandoffTest : public testing::Test {
       *FixedMap({.addresses = {"a", "b", "c", "d"}, .partitions = 64}));
   const PartitionNumber partition_ = map_->PartitionOf(HashSlotOf("k"));
   uint64_t last_number_ = 0;
+  int probes_ = 0;
   MapStore::Disk disk_;
   MapStore store_{disk_};
   Output output_;
@@ -81,16 +87,12 @@ class HintedHandoffTest : public testing::Test {
 
 // A late message may say that of an owner that has restarted since.
 TEST_F(HintedHandoffTest, ProbesOwnersThatSeemAboutToStop) {
-  Map second_level = *map_;
-  second_level.level = kSecondLevel;
-  turn_.map = std::make_shared<const Map>(std::move(second_level));
   for (const ServerNumber owner : map_->partitions[partition_].owners()) {
     turn_.peers.SetRetires(owner, partition_, true);
   }
   Write("v");
-  const std::vector<Outgoing> sent = Wait(absl::Seconds(1));
-  ASSERT_EQ(sent.size(), 3u);
-  EXPECT_TRUE(std::holds_alternative<Probe>(sent[0].message.body));
+  EXPECT_TRUE(Wait(absl::Seconds(1)).empty());
+  EXPECT_EQ(probes_, 3);
 }
 
 TEST_F(HintedHandoffTest, DeletesWhatAMajorityOfTheOwnersHas) {

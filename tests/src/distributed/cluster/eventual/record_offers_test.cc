@@ -18,7 +18,6 @@ class RecordOffersTest : public SeveralWorkers {
  protected:
   RecordOffersTest() {
     Map map = *map_;
-    map.level = kSecondLevel;
     Adopt(std::move(map));
     Run(absl::Seconds(1));
   }
@@ -101,7 +100,7 @@ TEST_F(RecordOffersTest, AnUntrustedDeleteIsNamedUnlessNoOwnerHasAValue) {
 
 // A Forwarder sends only calls that pass this check.
 TEST_F(RecordOffersTest, AnOfferIsNeverForwarded) {
-  EXPECT_EQ(CheckCall(OfferCall("k", "", std::nullopt), *map_).code(),
+  EXPECT_EQ(CheckForm(OfferCall("k", "", std::nullopt), map_->copies).code(),
             absl::StatusCode::kInvalidArgument);
 }
 

@@ -19,7 +19,6 @@ class ActiveExpiry : public SeveralWorkers {
  protected:
   explicit ActiveExpiry(int copies = 3) : SeveralWorkers(copies) {
     Map map = *map_;
-    map.level = kSecondLevel;
     Adopt(map);
     StopAll();
     StartAll();

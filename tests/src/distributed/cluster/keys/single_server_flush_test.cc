@@ -24,8 +24,6 @@ constexpr Database kOther{5};
 
 class SingleServerFlushTest : public testing::Test {
  protected:
-  SingleServerFlushTest() { map_->level = kSecondLevel; }
-
   // All of them in one turn. Returns the reply of the last.
   Reply Submit(const std::vector<Call>& calls) {
     std::vector<Event> events;

@@ -21,11 +21,7 @@ MapChange Step(Kind kind, uint64_t id) {
   return {.kind = kind, .backup = "monday", .backup_id = id};
 }
 
-Map PausedMap() {
-  Map map = CreatedMap(3);
-  map.level = kSecondLevel;
-  return *Apply(map, Step(Kind::kBeginBackup, 7));
-}
+Map PausedMap() { return *Apply(CreatedMap(3), Step(Kind::kBeginBackup, 7)); }
 
 TEST(BackupPause, ANameIsNeverAPath) {
   EXPECT_OK(CheckBackupName("2031-05-04_full.1"));
@@ -34,12 +30,6 @@ TEST(BackupPause, ANameIsNeverAPath) {
   }
   EXPECT_EQ(CheckBackupName(std::string(65, 'a')).code(),
             absl::StatusCode::kInvalidArgument);
-}
-
-TEST(BackupPause, NeedsTheSecondLevel) {
-  EXPECT_THAT(
-      Apply(CreatedMap(3), Step(Kind::kBeginBackup, 7)).status().ToString(),
-      HasSubstr("needs feature level 2"));
 }
 
 TEST(BackupPause, BelongsToOneBackup) {

@@ -120,8 +120,6 @@ TEST(Change, AMajorityOfTheCopiesMustBeLeft) {
 TEST(Change, ReplacingRepairsThePartitionsThatKeepAMajority) {
   Map map = WithPartitions(CreatedMap(5), "1 2 3");
   map.partitions[7] = WithPartitions(map, "1 3 0>4").partitions[7];
-  EXPECT_THAT(Refusal(map, Replacing(3)), HasSubstr("1 partition (7) has no"));
-  map.level = kSecondLevel;
   const Map next = Apply(map, Replacing(3)).value();
   EXPECT_EQ(ToText(next.partitions[0]), "1 2 0");
   EXPECT_EQ(next.partitions[7], map.partitions[7]);
@@ -144,6 +142,9 @@ TEST(Change, AServerGetsAnotherWeight) {
   EXPECT_TRUE(absl::IsInvalidArgument(
       Apply(map, Weighing(4, Server::kMaxWeight + 1)).status()));
   map = *Apply(map, Leaving(4));
+  EXPECT_EQ(Apply(map, Weighing(4, 250))->servers[3].state,
+            Server::State::kMember);
+  map = WithPartitions(map, "1 2 3");
   EXPECT_THAT(Refusal(map, Weighing(4, 250)), HasSubstr("is leaving"));
 }
 
@@ -154,7 +155,7 @@ TEST(Change, AnUnknownServerCannotBeChanged) {
   }
 }
 
-TEST(Change, FromTheSecondLevelOnServersThatAreGoneDoNotCount) {
+TEST(Change, ServersThatAreGoneDoNotCount) {
   Map map = CreatedMap(3);
   const auto add_gone_up_to = [&map](ServerNumber last) {
     for (auto n = static_cast<ServerNumber>(map.servers.size() + 1); n <= last;
@@ -165,9 +166,6 @@ TEST(Change, FromTheSecondLevelOnServersThatAreGoneDoNotCount) {
                              .state = Server::State::kGone});
     }
   };
-  add_gone_up_to(kMaxServers);
-  EXPECT_THAT(Refusal(map, Joining(map)), HasSubstr("at feature level 1"));
-  map.level = kSecondLevel;
   add_gone_up_to(kMaxServerNumber - 1);
   map = Apply(map, Joining(map)).value();
   EXPECT_EQ(DecodeMap(EncodeMap(map)).value(), map);
@@ -178,7 +176,7 @@ TEST(Change, ARiseAndAJoinExcludeEachOther) {
   const Map map = CreatedMap(3);
   const MapChange rise = {.kind = MapChange::Kind::kRaiseLevel, .server = 3};
   MapChange old_joins = Joining(map);
-  old_joins.level = kFirstLevel;
+  old_joins.level = kMinLevel;
   EXPECT_THAT(Refusal(Apply(map, old_joins).value(), rise),
               HasSubstr("server 4 has not accepted"));
   Map risen = Apply(map, rise).value();

@@ -125,9 +125,9 @@ TEST(CheckStep, TheRestOfTheMapChangesInFewWays) {
   EXPECT_FALSE(is_allowed([](Map& map) { ++map.version; }));
   EXPECT_FALSE(is_allowed([](Map& map) { ++map.cluster; }));
   EXPECT_FALSE(is_allowed([](Map& map) { map.copies = 5; }));
-  EXPECT_FALSE(is_allowed([](Map& map) { map.servers[0].address = "new"; }));
+  EXPECT_TRUE(is_allowed([](Map& map) { map.servers[0].address = "new"; }));
   EXPECT_FALSE(is_allowed([](Map& map) { map.servers[0].directory = 9; }));
-  EXPECT_FALSE(is_allowed([](Map& map) { map.servers[0].rack = "new"; }));
+  EXPECT_TRUE(is_allowed([](Map& map) { map.servers[0].rack = "new"; }));
   EXPECT_FALSE(is_allowed([](Map& map) { map.voters = {1, 2, 3, 4, 9}; }));
 }
 

@@ -49,7 +49,11 @@ TEST(MapBytes, AreThoseOfTheDescription) {
       9);
   const std::string_view voters("\x03\x01\x02\x03", 4);
   const std::string_view partition("\x01\x03\x01\0\x02\0\x03\0\0", 9);
+  const std::string with_level = EncodeMap(map);
+  map.level = kFirstLevel;
   const std::string bytes = EncodeMap(map);
+  EXPECT_EQ(with_level, bytes + "\x05");
+  EXPECT_EQ(DecodeMap(bytes).value(), map);
   EXPECT_EQ(bytes.substr(0, 4), std::string_view("\x01\0\x03\x03", 4));
   EXPECT_EQ(bytes.substr(4, 9), server_1);
   EXPECT_EQ(bytes.substr(4 + 3 * 9, 4), voters);
@@ -58,7 +62,9 @@ TEST(MapBytes, AreThoseOfTheDescription) {
 }
 
 TEST(MapBytes, EveryTruncationIsAnError) {
-  const std::string bytes = EncodeMap(FullMap());
+  Map map = FullMap();
+  map.level = kFirstLevel;  // Without its level, any other map has this one.
+  const std::string bytes = EncodeMap(map);
   for (size_t size = 0; size < bytes.size(); ++size) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeMap(bytes.substr(0, size)).status()));
   }
@@ -119,7 +125,7 @@ TEST(MapBytes, TheSixthLevelHasTheNumberOfTheEventualDatabase) {
     EXPECT_TRUE(absl::IsDataLoss(DecodeMap(EncodeMap(map)).status()));
   }
   map.eventual_db = 1;
-  map.level = kFifthLevel;
+  map.level = kMinLevel;
   EXPECT_TRUE(absl::IsDataLoss(DecodeMap(EncodeMap(map)).status()));
 }
 

@@ -118,7 +118,8 @@ void ExpectSettled(const Map& map) {
     EXPECT_NE(server.state, Server::State::kLeaving) << server.number;
     if (server.state == Server::State::kMember) ++members;
   }
-  EXPECT_EQ(map.voters.size(), VoterCount(members));
+  EXPECT_EQ(map.voters.size(),
+            std::max(VoterCount(members), static_cast<size_t>(map.copies)));
   for (const PartitionMap& partition : map.partitions) {
     EXPECT_FALSE(partition.IsChanging()) << ToText(partition);
     EXPECT_EQ(partition.replicas().size(), static_cast<size_t>(map.copies));

@@ -60,18 +60,16 @@ TEST(Voters, AreInDifferentDataCentresAndRacks) {
   EXPECT_EQ(Next(map), map.voters);
 }
 
-TEST(Voters, AreAsManyAsTheCopiesFromTheSecondLevelOn) {
-  Map map = CreatedMap(8, /*copies=*/7);
-  EXPECT_EQ(Next(map), Voters({1, 2, 3, 4, 5}));
-  map.level = kSecondLevel;
+TEST(Voters, AreAsManyAsTheCopies) {
+  const Map map = CreatedMap(8, /*copies=*/7);
   EXPECT_EQ(Next(map), Voters({1, 2, 3, 4, 5, 6, 7}));
-  EXPECT_EQ(StartAtLevel(CreatedMap(5, 5), kSecondLevel).voters.size(), 5u);
-  EXPECT_EQ(StartAtLevel(CreatedMap(1, 5), kSecondLevel).voters.size(), 1u);
+  EXPECT_EQ(StartAtLevel(CreatedMap(5, 5), kMinLevel).voters.size(), 5u);
+  EXPECT_EQ(StartAtLevel(CreatedMap(1, 5), kMinLevel).voters.size(), 1u);
 }
 
 // With one voter, a loss that the data survive would end all changes.
 TEST(Voters, ALeavingServerVotesWhileNoOtherCanTakeItsCopies) {
-  Map map = WithPartitions(StartAtLevel(CreatedMap(4), kSecondLevel), "1 2 3");
+  Map map = WithPartitions(StartAtLevel(CreatedMap(4), kMinLevel), "1 2 3");
   map.voters = {1, 4, 3};
   map = *Apply(*Apply(map, Leaving(1)), Replacing(4));
   EXPECT_EQ(map.voters, Voters({1, 2, 3}));
@@ -80,7 +78,7 @@ TEST(Voters, ALeavingServerVotesWhileNoOtherCanTakeItsCopies) {
 }
 
 TEST(Voters, SparesVoteOnlyIfThereAreTooFewOthers) {
-  Map map = StartAtLevel(CreatedMap(3), kSecondLevel);
+  Map map = StartAtLevel(CreatedMap(3), kMinLevel);
   for (ServerNumber spare = 4; spare <= 7; ++spare) {
     map = *Apply(map, Joining(map));
     map.servers.back().weight = 0;

@@ -53,7 +53,6 @@ class NodeKeysTest : public testing::Test {
     first_.workers = 0;
     first_.Start();
     ASSERT_OK(first_.node().AwaitReady(TestServer::kTimeout));
-    while (!keys().mode().has_second_level) std::this_thread::yield();
   }
 
   KeyAccess& keys() { return first_.node().keys(); }

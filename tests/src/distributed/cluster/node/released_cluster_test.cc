@@ -155,9 +155,7 @@ TEST_P(ReleasedSpare, MayBeDownDuringABackup) {
   EXPECT_THAT(*missing_parts, testing::IsEmpty());
 }
 
-INSTANTIATE_TEST_SUITE_P(, ReleasedSpare,
-                         testing::Values(kThirdLevel, kFourthLevel,
-                                         kFifthLevel));
+INSTANTIATE_TEST_SUITE_P(, ReleasedSpare, testing::Values(3, 4, 5));
 
 }  // namespace
 }  // namespace lissom::cluster::released_cluster_test

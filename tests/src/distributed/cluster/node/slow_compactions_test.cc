@@ -108,7 +108,6 @@ TEST_F(LateSpace, PutsWaitForAMajorityWhoseSpaceIsOverdue) {
   for (const bool has_space : {true, false, false}) Start(map, has_space);
   for (const std::unique_ptr<TestServer>& server : servers_) {
     ASSERT_OK(server->node().AwaitReady(TestServer::kTimeout));
-    while (server->node().map()->level < kFourthLevel) PollAgain();
   }
   for (int i = 0;
        !AllKnowThatSpaceIsOverdue(2) || !AllKnowThatSpaceIsOverdue(3); ++i) {

@@ -49,8 +49,8 @@ TEST_P(AntiEntropyEachDatabaseTest, AnOwnerGetsTheWritesThatItMissed) {
   RecordProperty("sent_percent", static_cast<int>(100 * sent_bytes_ / missing));
   // Nobody took a partition over for it.
   EXPECT_EQ(Stored(1, 'b'), promises);
-  // Then they are at rest.
-  Run(absl::Seconds(10));
+  // They are at rest once the server has got its leads back.
+  Run(absl::Minutes(1));
   sent_bytes_ = 0;
   Run(absl::Minutes(1));
   EXPECT_LT(sent_bytes_, 20'000u);

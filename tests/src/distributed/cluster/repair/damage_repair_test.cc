@@ -28,7 +28,6 @@ class DamageTest : public SeveralWorkers {
   void RestartWith(const PartitionMap& place) {
     StopAll();
     Map map = *MapOf(5);
-    map.level = kSecondLevel;
     map.version = place.epoch();
     for (PartitionMap& each : map.partitions) each = place;
     map_ = std::make_shared<const Map>(std::move(map));

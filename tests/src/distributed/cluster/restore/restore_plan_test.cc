@@ -113,7 +113,6 @@ TEST(RestorePlan, CountsReplicasAsWritesDo) {
 
 TEST(RestorePlan, IgnoresACopyFromTheTimeWhenItsServerWasAlone) {
   Map map = CreatedMap(3);
-  map.level = kSecondLevel;
   Map alone = map;
   alone.servers.resize(1);
   alone.partitions.assign(alone.partitions.size(), PartitionMap::Of(1, {1}));

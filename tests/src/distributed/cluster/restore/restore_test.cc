@@ -156,22 +156,13 @@ TEST_F(RestoreTest, ServersTakeTheirSharesAndAgreeOnlyIfAllIsEqual) {
 }
 
 TEST_F(RestoreTest, TheDirectoryHasTheLevelOfTheNewCluster) {
-  for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
+  for (const FeatureLevel level : {kMinLevel, kMaxLevel}) {
     RestoreTarget target = Target(absl::StrCat("/new", level));
     target.level = level;
     ASSERT_OK(Run(target));
     EXPECT_EQ(MapIn(target.directory).level, level);
     EXPECT_EQ(ReadPlace(*Open(target.directory))->accepted, level);
   }
-}
-
-TEST_F(RestoreTest, TheFirstLevelGetsNoRecordOfTheSecond) {
-  Put(1, RecordKey("a", static_cast<Database>(2)), Strong(5, "otter"));
-  RestoreTarget target = Target("/new");
-  target.level = kFirstLevel;
-  EXPECT_THAT(Run(target).status().ToString(),
-              HasSubstr("need feature level 2"));
-  EXPECT_OK(Run(Target("/new")));
 }
 
 TEST_F(RestoreTest, TypesAndExpiriesStayAndAreIndexed) {

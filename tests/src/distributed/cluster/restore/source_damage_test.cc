@@ -47,7 +47,6 @@ class SourceDamageTest : public testing::Test {
     options_.create_if_missing = true;
     options_.compression = {Compression::None()};
     Map map = CreatedMap(3);
-    map.level = kSecondLevel;
     map.backup = "monday";
     map.backup_id = 7;
     for (ServerNumber server = 1; server <= 3; ++server) {

@@ -4,7 +4,7 @@ lissom_library(cluster_simulation
     simulated_server.cc simulated_spares.cc simulated_waits.cc
     simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
     value_clients.cc value_history.cc
-  DEPS lissom::cluster_first_level lissom::member lissom::types lissom::fake_file_systems)
+  DEPS lissom::member lissom::types lissom::fake_file_systems)
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # With -O3 GCC 12 sees it in changes of the map that are moved.
   target_compile_options(lissom_cluster_simulation PRIVATE -Wno-maybe-uninitialized)

@@ -42,14 +42,12 @@ using Lives = std::map<std::string, Life>;
 
 class Scene {
  public:
-  Scene(uint64_t seed, size_t copies, Rule left_out = Rule::kNone,
-        FeatureLevel level = kSecondLevel)
+  Scene(uint64_t seed, size_t copies, Rule left_out = Rule::kNone)
       : cluster_({.seed = seed,
                   .servers = 4,
                   .copies = copies,
                   .voters = true,
-                  .left_out = left_out,
-                  .level = level}) {
+                  .left_out = left_out}) {
     WriteLater();
     RunFor(absl::Seconds(3));
   }
@@ -316,7 +314,7 @@ TEST(BackupScenario, NeedsAMajorityOfEachPartition) {
 }
 
 TEST(BackupScenario, IsCompleteWithoutASpareThatNeverHadData) {
-  Scene scene(TestSeed(), /*copies=*/3, Rule::kNone, kThirdLevel);
+  Scene scene(TestSeed(), /*copies=*/3);
   SimulatedCluster& cluster = scene.cluster();
   ASSERT_EQ(cluster.Join(/*weight=*/0), absl::OkStatus());
   scene.RunWhile([&] { return cluster.size() < 5; });
@@ -348,7 +346,7 @@ void KillAFormerOwner(Scene& scene) {
 }
 
 TEST(BackupScenario, NeedsAServerThatOnceHadData) {
-  Scene scene(TestSeed(), /*copies=*/1, Rule::kNone, kThirdLevel);
+  Scene scene(TestSeed(), /*copies=*/1);
   KillAFormerOwner(scene);
   scene.BeginBackup(1, "first");
   EXPECT_THAT(scene.AwaitResult().ToString(), HasSubstr("add MAJORITY"));
@@ -358,7 +356,7 @@ TEST(BackupScenario, LosesWritesWithoutAServerThatOnceHadData) {
   if (!LeftOutRule::kIsPossible) GTEST_SKIP() << "needs LISSOM_CHECKS";
   std::string wrong;
   for (uint64_t seed = 1; seed <= 10 && wrong.empty(); ++seed) {
-    Scene scene(seed, /*copies=*/1, Rule::kP2, kThirdLevel);
+    Scene scene(seed, /*copies=*/1, Rule::kP2);
     KillAFormerOwner(scene);
     scene.BeginBackup(1, "first");
     ASSERT_EQ(scene.AwaitResult(), absl::OkStatus());

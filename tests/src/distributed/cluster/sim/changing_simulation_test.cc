@@ -37,8 +37,7 @@ TEST_P(ChangingSimulation, NothingIsLostWhileCopiesMove) {
                          .servers = grows ? 1 : 3 + i % 3,
                          .changes = true,
                          .voters = GetParam().voters,
-                         .database = GetParam().database,
-                         .level = i % 5 == 0 ? kFirstLevel : kMaxLevel})
+                         .database = GetParam().database})
                 .maps;
   }
   EXPECT_GT(maps, 5 * Scaled(60, /*least=*/20));

@@ -236,16 +236,5 @@ TEST_F(DataCenterTest, AFormerOwnerDoesNotCountAsAFallback) {
   EXPECT_GT(acknowledged, 10);
 }
 
-TEST(DataCenters, LocalQuorumsNeedTheSecondLevel) {
-  SimulatedCluster cluster(
-      {.seed = TestSeed(), .servers = 4, .level = kFirstLevel});
-  for (ServerNumber server = 1; server <= 4; ++server) {
-    const absl::Status status =
-        cluster.CallAndWait(server, SetOf("k", "v", kLocal)).status();
-    EXPECT_THAT(std::string(status.message()), HasSubstr("feature level 2"));
-  }
-  EXPECT_EQ(cluster.world().error, "");
-}
-
 }  // namespace
 }  // namespace lissom::cluster::data_center_test

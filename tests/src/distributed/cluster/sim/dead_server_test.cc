@@ -307,15 +307,12 @@ TEST(OperatorsSlip, AWeightCallsALeaveOff) {
   EXPECT_TRUE(scene.Heals());
 }
 
-TEST(OperatorsSlip, ThreeServersHaveThreeVotersAtEveryLevel) {
-  for (FeatureLevel level = kFirstLevel; level <= kMaxLevel; ++level) {
-    const SimulatedCluster cluster({.servers = 4, .level = level});
-    Map map = Apply(cluster.map(), {.kind = Kind::kLeave, .server = 4}).value();
-    map = Apply(map, {.kind = Kind::kReplace, .server = 3}).value();
-    EXPECT_THAT(map.voters, ElementsAre(1, 2, 4));
-    EXPECT_EQ(Apply(map, {.kind = Kind::kSetWeight, .server = 4}).ok(),
-              level >= kFourthLevel);
-  }
+TEST(OperatorsSlip, ThreeServersHaveThreeVoters) {
+  const SimulatedCluster cluster({.servers = 4});
+  Map map = Apply(cluster.map(), {.kind = Kind::kLeave, .server = 4}).value();
+  map = Apply(map, {.kind = Kind::kReplace, .server = 3}).value();
+  EXPECT_THAT(map.voters, ElementsAre(1, 2, 4));
+  EXPECT_OK(Apply(map, {.kind = Kind::kSetWeight, .server = 4}));
 }
 
 }  // namespace

@@ -80,7 +80,7 @@ class Scene {
 };
 
 TEST(BrokenLink, CallsGoThroughTheThirdServerAtAGoodRate) {
-  Scene scene({.seed = TestSeed(), .level = kSecondLevel});
+  Scene scene({.seed = TestSeed()});
   const ServerNumber cut_off = scene.servers[1];
   scene.AddClient(cut_off);
   scene.Wait(absl::Seconds(1));
@@ -92,7 +92,7 @@ TEST(BrokenLink, CallsGoThroughTheThirdServerAtAGoodRate) {
 }
 
 TEST(BrokenLink, TheOnlyCopyIsReachedThroughAnotherServer) {
-  Scene scene({.seed = TestSeed(), .copies = 1, .level = kSecondLevel});
+  Scene scene({.seed = TestSeed(), .copies = 1});
   scene.CutBetween(scene.servers[0], scene.servers[1]);
   const absl::StatusOr<Reply> reply =
       scene.cluster.CallAndWait(scene.servers[1], Scene::Increment());
@@ -105,8 +105,7 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
   for (const Rule left_out : {Rule::kNone, Rule::kS7}) {
     // Without the rule the second attempt may be lost, so that has one seed.
     Scene scene({.seed = left_out == Rule::kNone ? TestSeed() : 1,
-                 .left_out = left_out,
-                 .level = kSecondLevel});
+                 .left_out = left_out});
     SimulatedCluster& cluster = scene.cluster;
     const ServerNumber leader = scene.servers[0];
     const ServerNumber origin = scene.servers[1];
@@ -134,7 +133,7 @@ TEST(BrokenLink, ARelayedWriteHappensOnce) {
 // The late answers after a pause are the last ones for a while, so they must
 // not be taken for the round trip of the link.
 TEST(Pauses, AreNoticedAsQuicklyWithFewCalls) {
-  Scene scene({.seed = TestSeed(), .level = kSecondLevel});
+  Scene scene({.seed = TestSeed()});
   World& world = scene.cluster.world();
   const ServerNumber paused = scene.servers[0];
   const Map& map = scene.cluster.map();
@@ -165,7 +164,7 @@ TEST(Pauses, AreNoticedAsQuicklyWithFewCalls) {
 
 // A wrong message must not make a relay send to itself, or to no server.
 TEST(BrokenLink, ARelayRefusesImpossibleLeaders) {
-  Scene scene({.seed = TestSeed(), .level = kSecondLevel});
+  Scene scene({.seed = TestSeed()});
   const ServerNumber relay = scene.servers[0];
   const Map& map = scene.cluster.map();
   for (const ServerNumber leader : {relay, ServerNumber{99}}) {
@@ -183,8 +182,7 @@ TEST(BrokenLink, ARelayRefusesImpossibleLeaders) {
 }
 
 TEST(SlowLinks, ADeadLeaderIsReplaced) {
-  Scene scene(
-      {.seed = TestSeed(), .servers = 5, .copies = 5, .level = kSecondLevel});
+  Scene scene({.seed = TestSeed(), .servers = 5, .copies = 5});
   scene.cluster.network().latency = absl::Milliseconds(150);
   scene.AddClient(scene.servers[2]);
   scene.Wait(absl::Seconds(5));
@@ -197,10 +195,7 @@ TEST(SlowLinks, ADeadLeaderIsReplaced) {
 
 // A server without a copy never gets an answer at once, unless it asks for one.
 TEST(SlowLinks, AServerThatOnlyForwardsLeavesTheLeadAlone) {
-  Scene scene({.seed = TestSeed(),
-               .servers = 5,
-               .timeout = absl::Seconds(10),
-               .level = kSecondLevel});
+  Scene scene({.seed = TestSeed(), .servers = 5, .timeout = absl::Seconds(10)});
   scene.cluster.network().latency = absl::Milliseconds(300);
   scene.AddClient(scene.servers[3]);
   scene.AddClient(scene.servers[4]);
@@ -212,32 +207,25 @@ TEST(SlowLinks, AServerThatOnlyForwardsLeavesTheLeadAlone) {
 }
 
 TEST(Retirement, NoCallFailsWhenTheLeaderStops) {
-  for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
-    Scene scene({.seed = TestSeed(), .servers = 5, .level = level});
-    for (size_t i = 1; i < 5; ++i) scene.AddClient(scene.servers[i]);
-    scene.Wait(absl::Milliseconds(100));
-    SimulatedServer& leader = scene.cluster.server(scene.servers[0]);
-    leader.Retire();
-    for (int i = 0; i < 1000 && !leader.has_retired(); ++i)
-      scene.Wait(absl::Microseconds(100));
-    ASSERT_TRUE(leader.has_retired());
-    if (level == kFirstLevel)
-      scene.Wait(absl::Milliseconds(50));  // As Node does.
-    // After a power cut no broken link tells the others to look for a leader.
-    scene.cluster.Kill(scene.servers[0], /*power_cut=*/true);
-    const uint64_t before = scene.answered[scene.servers[4]];
-    scene.Wait(absl::Milliseconds(200));
-    EXPECT_GT(scene.answered[scene.servers[4]], before);
-    EXPECT_EQ(scene.failed, 0u);
-  }
+  Scene scene({.seed = TestSeed(), .servers = 5});
+  for (size_t i = 1; i < 5; ++i) scene.AddClient(scene.servers[i]);
+  scene.Wait(absl::Milliseconds(100));
+  SimulatedServer& leader = scene.cluster.server(scene.servers[0]);
+  leader.Retire();
+  for (int i = 0; i < 1000 && !leader.has_retired(); ++i)
+    scene.Wait(absl::Microseconds(100));
+  ASSERT_TRUE(leader.has_retired());
+  // After a power cut no broken link tells the others to look for a leader.
+  scene.cluster.Kill(scene.servers[0], /*power_cut=*/true);
+  const uint64_t before = scene.answered[scene.servers[4]];
+  scene.Wait(absl::Milliseconds(200));
+  EXPECT_GT(scene.answered[scene.servers[4]], before);
+  EXPECT_EQ(scene.failed, 0u);
 }
 
 // Slow links give the next leader every chance to come too early.
 TEST(Succession, NoCallFailsWhileTheLeaderLeaves) {
-  Scene scene({.seed = TestSeed(),
-               .servers = 5,
-               .late_maps = false,
-               .level = kSecondLevel});
+  Scene scene({.seed = TestSeed(), .servers = 5, .late_maps = false});
   scene.cluster.network().latency = absl::Milliseconds(15);
   for (size_t i = 1; i < 5; ++i) scene.AddClient(scene.servers[i]);
   const ServerNumber leader = scene.servers[0];

@@ -18,10 +18,7 @@ constexpr Database kDatabases[] = {Database::kStrong, Database::kEventual};
 class Health : public testing::Test {
  protected:
   explicit Health(size_t servers = 3)
-      : cluster_({.seed = TestSeed(),
-                  .servers = servers,
-                  .voters = true,
-                  .level = kSecondLevel}) {}
+      : cluster_({.seed = TestSeed(), .servers = servers, .voters = true}) {}
   void TearDown() override { EXPECT_EQ(cluster_.world().error, ""); }
 
   Time now() { return cluster_.world().now(); }

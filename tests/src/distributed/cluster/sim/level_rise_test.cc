@@ -1,4 +1,4 @@
-// The rise of the feature level, and what the second level changes for voters.
+// The rise of the feature level, and the number of voters.
 #include <cstdint>
 #include <vector>
 
@@ -35,7 +35,7 @@ class LevelRiseTest : public testing::Test {
     return cluster_.control_of(asked)->controller().LevelHeldBackBy();
   }
 
-  SimulatedCluster cluster_{{.seed = 1, .voters = true, .level = kFirstLevel}};
+  SimulatedCluster cluster_{{.seed = 1, .voters = true, .level = kMinLevel}};
 };
 
 TEST_F(LevelRiseTest, NoDirectoryChangesUntilAllServersOfferTheLevel) {
@@ -44,16 +44,15 @@ TEST_F(LevelRiseTest, NoDirectoryChangesUntilAllServersOfferTheLevel) {
   Pass(cluster_, 10);
   EXPECT_EQ(cluster_.map().version, 1u);
   for (const ServerNumber number : {1, 2, 3}) {
-    EXPECT_EQ(AcceptedBy(number), kFirstLevel);
+    EXPECT_EQ(AcceptedBy(number), kMinLevel);
     EXPECT_THAT(HeldBackBy(number), ElementsAre(3));
   }
 
   Restart(3);
-  Pass(cluster_, 0.5 * (kMaxLevel - kFirstLevel));
-  // One map for each level.
+  Pass(cluster_, 1);
   EXPECT_EQ(cluster_.map().level, kMaxLevel);
-  EXPECT_EQ(cluster_.map().version, kMaxLevel);
-  EXPECT_EQ(cluster_.map().partitions[7].epoch(), kMaxLevel);
+  EXPECT_EQ(cluster_.map().version, 2u);
+  EXPECT_EQ(cluster_.map().partitions[7].epoch(), 2u);
   EXPECT_THAT(HeldBackBy(1), IsEmpty());
 }
 
@@ -64,7 +63,7 @@ TEST_F(LevelRiseTest, AServerThatHasStoppedMayBeGoingBack) {
   cluster_.Kill(2, /*power_cut=*/false);
   Restart(3);
   Pass(cluster_, 20);
-  EXPECT_EQ(AcceptedBy(1), kFirstLevel);
+  EXPECT_EQ(AcceptedBy(1), kMinLevel);
   EXPECT_THAT(HeldBackBy(1), ElementsAre(2));
 }
 
@@ -72,15 +71,15 @@ TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
   cluster_.Cut(2, 3, absl::InfiniteDuration());
   for (const ServerNumber number : {1, 2, 3}) Restart(number);
   Pass(cluster_, 20);
-  EXPECT_EQ(AcceptedBy(1), kSecondLevel);
-  EXPECT_EQ(cluster_.map().level, kFirstLevel);
+  EXPECT_EQ(AcceptedBy(1), kMaxLevel);
+  EXPECT_EQ(cluster_.map().level, kMinLevel);
 
   // Server 3 goes back, and the cluster works as before.
   Restart(3, /*keep_level=*/true);
   cluster_.EndCuts();
   Pass(cluster_, 10);
-  EXPECT_EQ(AcceptedBy(3), kFirstLevel);
-  EXPECT_EQ(cluster_.map().level, kFirstLevel);
+  EXPECT_EQ(AcceptedBy(3), kMinLevel);
+  EXPECT_EQ(cluster_.map().level, kMinLevel);
   Call set;
   set.kind = Call::Kind::kSet;
   EXPECT_OK(cluster_.CallAndWait(3, set));
@@ -88,10 +87,10 @@ TEST_F(LevelRiseTest, AnOfferIsNotEnough) {
 
 // The mark of the directory must never sink, because the voters rely on it.
 TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
-  SimulatedCluster cluster({.seed = 1, .voters = true, .level = kSecondLevel});
+  SimulatedCluster cluster({.seed = 1, .voters = true, .level = kMinLevel});
   Pass(cluster, 1);
   ASSERT_OK(StorePlace(cluster.server(1).db(),
-                       {.directory = 1, .accepted = kThirdLevel}));
+                       {.directory = 1, .accepted = kMaxLevel}));
   cluster.Kill(1, /*power_cut=*/false);
   Pass(cluster, 10);
   ASSERT_OK(cluster.Change(
@@ -104,7 +103,7 @@ TEST(LevelRise, AnAcceptanceSurvivesAMapThatArrivesBeforeTheFirstStep) {
   // Only the map in it matters.
   cluster.control_of(1)->controller().Handshake(hello).IgnoreError();
   Pass(cluster, 1);
-  EXPECT_EQ(ReadPlace(cluster.server(1).db())->accepted, kThirdLevel);
+  EXPECT_EQ(ReadPlace(cluster.server(1).db())->accepted, kMaxLevel);
 }
 
 TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
@@ -118,17 +117,49 @@ TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
   EXPECT_EQ(cluster_.map().level, kMaxLevel);
 }
 
+// The parameter is a level below kMinLevel. All servers have --keep-level.
+class LowLevelTest : public testing::TestWithParam<FeatureLevel> {
+ protected:
+  SimulatedCluster cluster_{{.seed = 1, .voters = true, .level = GetParam()}};
+};
+
+TEST_P(LowLevelTest, AMajorityOfTheVotersRaisesItBeforeAnyOtherChange) {
+  cluster_.Kill(2, /*power_cut=*/false);
+  cluster_.Kill(3, /*power_cut=*/false);
+  Pass(cluster_, 30);
+  EXPECT_EQ(cluster_.map().version, 1u);
+  EXPECT_EQ(ReadPlace(cluster_.server(1).db())->accepted, kMinLevel);
+
+  ASSERT_OK(cluster_.Change({.kind = MapChange::Kind::kBeginBackup,
+                             .backup = "daily",
+                             .backup_id = 1}));
+  cluster_.Start(3);
+  Pass(cluster_, 10);
+  EXPECT_EQ(cluster_.map().level, kMinLevel);
+  ASSERT_OK(cluster_.CallAndWait(
+      1, {.kind = Call::Kind::kSet, .key = "k", .value = "v"}));
+
+  cluster_.Start(2);
+  Pass(cluster_, 10);
+  EXPECT_EQ(cluster_.server(2).map().level, kMinLevel);
+  EXPECT_EQ(cluster_.CallAndWait(2, {.key = "k", .value = ""}).value().value,
+            "v");
+}
+
+INSTANTIATE_TEST_SUITE_P(, LowLevelTest,
+                         testing::Range(kFirstLevel, kMinLevel));
+
 TEST(LevelRise, NothingIsLostWhileTheLevelRisesUnderFaults) {
   const uint64_t seed = TestSeed();
   for (uint64_t i = 0;
-       i < Scaled(12, /*least=*/4) && !testing::Test::HasFailure(); ++i) {
+       i < Scaled(12, /*least=*/5) && !testing::Test::HasFailure(); ++i) {
     SimulationOptions options = {
         .seed = seed + i,
         .servers = 3 + i % 3,
         .changes = i % 2 == 1,
         .voters = true,
         .database = i % 4 < 2 ? Database::kStrong : Database::kEventual,
-        .level = i % 5 < 3 ? kFirstLevel : kSecondLevel};
+        .level = static_cast<FeatureLevel>(kFirstLevel + i % kMinLevel)};
     options.upgrades = true;
     RunAndCheck(options);
   }

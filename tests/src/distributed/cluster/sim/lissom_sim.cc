@@ -183,9 +183,8 @@ int Main(int argc, char** argv) {
       (flags.servers < 3 || flags.changes || flags.spares)) {
     bad = "a lasting fault needs three servers, and a map that does not change";
   }
-  if ((flags.sweeps || flags.spares || flags.backups) &&
-      flags.level < kSecondLevel && !flags.upgrades) {
-    bad = "sweeps, spares and backups need level 2, or --upgrades";
+  if (flags.level < kMinLevel && !flags.upgrades) {
+    bad = "a --level below 5 needs --upgrades";
   }
   if (flags.alone && flags.servers != 1) bad = "--alone needs --servers=1";
   if (flags.spares && !flags.voters) bad = "--spares needs --voters";

@@ -15,8 +15,6 @@ struct Bug {
   bool changes = false;
   size_t servers = 3;
   size_t clients = 4;
-  // At the first level leaders change more often.
-  FeatureLevel level = kMaxLevel;
 };
 class PlantedBug : public testing::TestWithParam<Bug> {};
 
@@ -31,8 +29,7 @@ TEST_P(PlantedBug, IsFound) {
                     .changes = bug.changes,
                     .database = bug.rule == Rule::kV1 ? Database::kEventual
                                                       : Database::kStrong,
-                    .left_out = bug.rule,
-                    .level = bug.level})
+                    .left_out = bug.rule})
             .Run();
     if (result.wrong_history) return;
   }
@@ -47,9 +44,9 @@ INSTANTIATE_TEST_SUITE_P(
         Bug{.rule = Rule::kS4, .changes = true},
         Bug{.rule = Rule::kS5, .changes = true, .clients = 7},
         Bug{.rule = Rule::kS6}, Bug{.rule = Rule::kS7, .clients = 7},
-        Bug{.rule = Rule::kB1}, Bug{.rule = Rule::kB2, .level = kFirstLevel},
+        Bug{.rule = Rule::kB1}, Bug{.rule = Rule::kB2},
         Bug{.rule = Rule::kB3, .clients = 7},
-        Bug{.rule = Rule::kB4, .clients = 2, .level = kFirstLevel},
+        Bug{.rule = Rule::kB4, .clients = 2},
         Bug{.rule = Rule::kB6, .clients = 7}, Bug{.rule = Rule::kV1}),
     [](const auto& info) { return ToString(info.param.rule); });
 

@@ -11,7 +11,18 @@ RollingUpgrade::RollingUpgrade(SimulatedCluster& cluster, Time end)
   for (ServerNumber later = 1; later <= 100; ++later) {
     cluster_.KeepLevel(cluster_.size() + later, false);
   }
+  if (cluster_.map().level < kMinLevel) CutLinks();
   RestartLater();
+}
+
+void RollingUpgrade::CutLinks() {
+  World& world = cluster_.world();
+  for (ServerNumber from = 1; from <= cluster_.size(); ++from) {
+    for (ServerNumber to = 1; to < from; ++to) {
+      if (world.random.OneIn(3)) continue;
+      cluster_.Cut(from, to, world.now() + world.Delay({}, absl::Seconds(3)));
+    }
+  }
 }
 
 // While a server has an old directory, the others must be there to refuse it.

@@ -1,6 +1,9 @@
 // RollingUpgrade restarts the servers of a simulated cluster in turn, so that
 // they offer the next feature level. Now and then one goes back. Until its turn
 // a server keeps the level, which stands for the previous release.
+//
+// A level below kMinLevel first rises to that one while links are cut at
+// random.
 #ifndef LISSOM_TESTS_SRC_DISTRIBUTED_CLUSTER_SIM_ROLLING_UPGRADE_H_
 #define LISSOM_TESTS_SRC_DISTRIBUTED_CLUSTER_SIM_ROLLING_UPGRADE_H_
 
@@ -20,6 +23,7 @@ class RollingUpgrade {
   std::string Finish();
 
  private:
+  void CutLinks();
   void RestartLater();
   void Restart(ServerNumber number, bool keep_level);
 

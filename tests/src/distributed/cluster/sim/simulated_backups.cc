@@ -10,7 +10,7 @@ void SimulatedBackups::PauseLater() {
   world.After(world.Delay(absl::Seconds(1), end_ / 4), [this] { Pause(); });
 }
 
-// A pause is refused at the first level, and while another one lasts.
+// A pause is rejected while another one lasts.
 void SimulatedBackups::Pause() {
   World& world = cluster_.world();
   const absl::Duration length =

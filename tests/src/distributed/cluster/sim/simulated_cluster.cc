@@ -13,7 +13,6 @@
 #include "src/distributed/cluster/map/voters.h"
 #include "src/distributed/cluster/store/stored_keys.h"
 #include "tests/src/distributed/cluster/sim/rolling_upgrade.h"
-#include "tests/src/distributed/cluster/wire/first_level.h"
 #include "util/strings.h"
 
 namespace lissom::cluster {
@@ -55,6 +54,7 @@ SimulatedCluster::SimulatedCluster(const Options& options)
                 .is_up = [this](ServerNumber server) { return is_up(server); },
                 .decide = [this](Map next) { Decide(std::move(next)); }}) {
   for (size_t i = 0; i < options.servers; ++i) AddServer();
+  if (options.level < kMinLevel) return;
   // With voters the servers have no links before they have greeted.
   while (options.voters && !closed_links_.empty() && world_.error.empty()) {
     RunUntil(world_.events.Next());
@@ -176,7 +176,8 @@ void SimulatedCluster::NoteMap(ServerNumber number,
   if (is_new) {
     const absl::Status status = CheckStep(*map_, *map);
     if (!status.ok()) return world_.Fail(status.ToString());
-    if (map->level != map_->level) CheckRise(*map);
+    if (map->level < kMinLevel) world_.Fail("a map has kept a low level");
+    if (map->level > std::max(map_->level, kMinLevel)) CheckRise(*map);
     map_ = map;
     for (const ServerNumber voter : map->voters) {
       if (IsUnreachable(voter)) world_.Fail("a voter was never reached");
@@ -447,15 +448,6 @@ bool SimulatedCluster::Send(ServerNumber from, Outgoing&& outgoing) {
     EndCall(outgoing.message.call,
             std::get<ClientAnswer>(outgoing.message.body).reply);
     return true;
-  }
-  if (map_->level == kFirstLevel) {
-    const absl::Status status = CheckFirstLevel(outgoing.message);
-    if (!status.ok()) world_.Fail(status.ToString());
-  }
-  if (map_->level < kThirdLevel &&
-      (std::holds_alternative<HealthCheck>(outgoing.message.body) ||
-       IsOfBypass(outgoing.message.call))) {
-    world_.Fail("a message needs feature level 3");
   }
   const Link link(from, outgoing.to);
   if (closed_links_.contains(link)) return false;

@@ -53,8 +53,9 @@ class SimulatedCluster {
     bool voters = false;                        // See above.
     bool late_maps = true;  // Without voters: some servers learn late of a map.
     Rule left_out = Rule::kNone;
-    // Of the first map. While it is the first level, each message is checked
-    // against release 0.2.0. It rises only with voters, and after KeepLevel.
+    // Of the first map. It rises only with voters, and above kMinLevel only
+    // after KeepLevel. If it is below kMinLevel, the servers have not met when
+    // the constructor returns.
     FeatureLevel level = kMaxLevel;
     absl::Duration sweep_interval = absl::InfiniteDuration();  // With voters.
     ScalingOptions scaling = {};                               // With voters.

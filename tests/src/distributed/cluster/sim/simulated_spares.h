@@ -33,8 +33,7 @@ class SimulatedSpares {
 
   // A high load must now take in a spare, and a low one must release all that
   // the replicas do not need. This is repeated until a spare has been released.
-  // Returns what is wrong; empty: nothing. Requires: all faults have ended, and
-  // the map has the second level.
+  // Returns what is wrong; empty: nothing. Requires: all faults have ended.
   std::string Finish();
 
   Counts Count() const;

@@ -41,7 +41,6 @@ void SimulatedSweeps::SweepLater() {
 // It is refused while a copy of the partition moves.
 void SimulatedSweeps::BeginSweep(const std::string& key) {
   const Map& map = cluster_.map();
-  if (map.level < kSecondLevel) return;
   cluster_
       .Change({.kind = MapChange::Kind::kSweep,
                .partitions = {map.PartitionOf(HashSlotOf(key))},

@@ -1,5 +1,5 @@
 // SimulatedSweeps adds sweeps to a Simulation. It begins one every second or
-// so from the second level on, whichever servers are down. It also has a client
+// so, whichever servers are down. It also has a client
 // that writes keys, deletes them and never writes them again, so that any value
 // of them is one that has come back from the dead.
 #ifndef LISSOM_TESTS_SRC_DISTRIBUTED_CLUSTER_SIM_SIMULATED_SWEEPS_H_

@@ -475,7 +475,7 @@ void Simulation::BoundDisksUntil(ServerNumber number, Time end) {
 
 // Always the same server, so that the right clocks are a majority.
 void Simulation::SetClockWrongUntil(Time end) {
-  if (options_.values || cluster_.map().level < kThirdLevel) return;
+  if (options_.values) return;
   const std::shared_ptr<SkewedClock> clock = cluster_.server(1).clock();
   clock->jump = absl::Hours(random_.OneIn(2) ? 1000 : -1000);
   World& world = cluster_.world();
@@ -535,7 +535,7 @@ void Simulation::BeginCall(ServerNumber number) {
           CallLater();
         });
   }
-  if (options_.values && cluster_.server(number).map().level >= kSecondLevel) {
+  if (options_.values) {
     const auto done = [this, number, begin = cluster_.world().now()](
                           const absl::Status& status, bool is_last) {
       CheckTime(number, begin);
@@ -622,7 +622,7 @@ void Simulation::Count(const absl::Status& status) {
       absl::StrContains(status.message(), "is leaving the cluster"))
     return;
   if (!status.ok() && !options_.faults && !lasting_.has_value() &&
-      options_.level >= kSecondLevel) {
+      options_.level >= kMinLevel) {
     cluster_.world().Fail(
         absl::StrCat("a call has failed without a fault: ", status.ToString()));
   }

@@ -24,14 +24,13 @@ struct SimulationOptions {
   bool changes = false;
   bool voters = false;                    // See SimulatedCluster.
   Database database = Database::kStrong;  // That the clients use.
-  // From the second level on, the strong database has ValueClients.
+  // The strong database has ValueClients.
   bool values = false;
   Rule left_out = Rule::kNone;
   FeatureLevel level = kMaxLevel;                          // Of the first map.
   LastingFault::Kind lasting = LastingFault::Kind::kNone;  // Requires: !faults.
-  // Sweeps, spares and backups require the second level, or upgrades.
   bool sweeps = false;    // See SimulatedSweeps.
-  bool upgrades = false;  // The level rises. Requires: voters, kFirstLevel.
+  bool upgrades = false;  // The level rises. Requires: voters, a lower level.
   bool spares = false;    // See SimulatedSpares. Requires: voters.
   bool backups = false;   // See SimulatedBackups.
   // The short path of a server that is alone. Requires: one server at first.

@@ -29,9 +29,7 @@ TEST(Simulation, WhateverFailsAnswersHaveAnOrder) {
   uint64_t before_sync = 0;
   for (uint64_t i = 0; i < Scaled(100, /*least=*/30) && !HasFailure(); ++i) {
     const SimulationResult result =
-        RunAndCheck({.seed = seed + i,
-                     .servers = i % 4 == 3 ? 5u : 3u,
-                     .level = i % 3 == 0 ? kFirstLevel : kMaxLevel});
+        RunAndCheck({.seed = seed + i, .servers = i % 4 == 3 ? 5u : 3u});
     answered += result.answered;
     failed += result.refused + result.unknown;
     before_sync += result.paths.before_sync;

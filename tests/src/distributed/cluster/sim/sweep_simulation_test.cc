@@ -54,7 +54,6 @@ class SweptCluster {
       : cluster({.seed = TestSeed(),
                  .servers = servers,
                  .voters = true,
-                 .level = kSecondLevel,
                  .sweep_interval = interval}) {
     Run(absl::Seconds(2));
   }

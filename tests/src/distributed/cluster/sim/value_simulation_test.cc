@@ -71,13 +71,11 @@ Call SetIf(Condition condition, const Reply& fetched, std::string value) {
 
 // A cluster in which the first owner of "k" is its leader.
 struct Scenario {
-  explicit Scenario(size_t servers, Rule left_out = Rule::kNone,
-                    FeatureLevel level = kMaxLevel)
+  explicit Scenario(size_t servers, Rule left_out = Rule::kNone)
       : cluster({.seed = TestSeed(),
                  .servers = servers,
                  .late_maps = false,
-                 .left_out = left_out,
-                 .level = level}),
+                 .left_out = left_out}),
         partition(cluster.map().PartitionOf(HashSlotOf("k"))),
         leader(Owner(0)) {
     Submit(leader, Of(Kind::kDelete));
@@ -110,19 +108,17 @@ struct Scenario {
 };
 
 TEST(ValueScenario, AHotKeyNeedsFewRounds) {
-  for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
-    Scenario s(3, Rule::kNone, level);
-    int64_t sum = 0;
-    for (ServerNumber i = 0; i < 1000; ++i) {
-      s.cluster.Submit(1 + i % 3, Of(Kind::kIncrement),
-                       [&](const absl::StatusOr<Reply>& reply) {
-                         sum += reply.value_or(Reply()).number;
-                       });
-    }
-    s.Wait(100);
-    EXPECT_EQ(sum, 1000 * 1001 / 2);
-    EXPECT_LE(s.Stored(s.leader).stamp.count, 5u);
+  Scenario s(3);
+  int64_t sum = 0;
+  for (ServerNumber i = 0; i < 1000; ++i) {
+    s.cluster.Submit(1 + i % 3, Of(Kind::kIncrement),
+                     [&](const absl::StatusOr<Reply>& reply) {
+                       sum += reply.value_or(Reply()).number;
+                     });
   }
+  s.Wait(100);
+  EXPECT_EQ(sum, 1000 * 1001 / 2);
+  EXPECT_LE(s.Stored(s.leader).stamp.count, 5u);
 }
 
 // The answers to the leader's read are late. Meanwhile another server takes
@@ -284,12 +280,6 @@ TEST(ValueScenario, AnEventualValueExpiresByTheClockOfItsReader) {
   EXPECT_EQ(s.Submit(2, call), (Reply{.value = "x", .expiry_ms = 100}));
   call.time_ms = 101;
   EXPECT_EQ(s.Submit(3, call), Reply());
-}
-
-TEST(ValueScenario, TheFirstLevelRefusesWhatItDoesNotHave) {
-  Scenario s(3, Rule::kNone, kFirstLevel);
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      s.cluster.CallAndWait(s.Owner(1), Watch()).status()));
 }
 
 }  // namespace

@@ -75,11 +75,11 @@ TEST_F(StoredMapTest, AnAcceptedLevelIsRefusedByEarlierVersions) {
   ASSERT_OK(StorePlace(*db_, {.directory = 7}));
   EXPECT_EQ(db_->Get("sdirectory").value(), "\x07");
   StoredPlace place = {.directory = 7};
-  place.accepted = kSecondLevel;
+  place.accepted = kMinLevel;
   ASSERT_OK(StorePlace(*db_, place));
   EXPECT_EQ(db_->Get("sdirectory").value(),
-            "written by a later version of lissom \x02\x07");
-  EXPECT_EQ(ReadPlace(*db_)->accepted, kSecondLevel);
+            "written by a later version of lissom \x05\x07");
+  EXPECT_EQ(ReadPlace(*db_)->accepted, kMinLevel);
   EXPECT_EQ(ReadPlace(*db_)->directory, 7u);
   place.accepted = kMaxLevel + 1;
   ASSERT_OK(StorePlace(*db_, place));

@@ -21,8 +21,6 @@ using Kind = Call::Kind;
 
 class RunAloneTest : public testing::Test {
  protected:
-  RunAloneTest() { map_->level = kSecondLevel; }
-
   static Call Of(Kind kind) { return {.kind = kind, .key = "k", .value = "1"}; }
   // Returns nullopt if it needs a usual call.
   std::optional<Reply> RunAlone(const Call& call) {

@@ -14,8 +14,6 @@ namespace {
 
 class SingleServerTombstonesTest : public testing::Test {
  protected:
-  SingleServerTombstonesTest() { map_->level = kSecondLevel; }
-
   std::string Watch(const std::string& key) {
     Token token;
     token.generation = tombstones_.Watch(0, RecordKey(key));
@@ -29,12 +27,9 @@ class SingleServerTombstonesTest : public testing::Test {
   SingleServerTombstones tombstones_{turn_};
 };
 
-TEST_F(SingleServerTombstonesTest, NeedTheSecondLevelNoBackupAndNoOtherServer) {
+TEST_F(SingleServerTombstonesTest, NeedNoBackupAndNoOtherServer) {
   EXPECT_TRUE(tombstones_.MayRemove(0, "k"));
   const Map alone = *map_;
-  map_->level = kFirstLevel;
-  EXPECT_FALSE(tombstones_.MayRemove(0, "k"));
-  *map_ = alone;
   map_->backup = "daily";
   EXPECT_FALSE(tombstones_.MayRemove(0, "k"));
   *map_ = alone;

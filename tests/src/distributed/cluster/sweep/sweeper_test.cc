@@ -109,7 +109,6 @@ class Scene {
 
   explicit Scene(Rule left_out = Rule::kNone) : left_out_(left_out) {
     map = *FixedMap({.addresses = {"a", "b", "c", "d"}, .partitions = 64});
-    map.level = kSecondLevel;
     for (PartitionMap& each : map.partitions) {
       each = PartitionMap::Of(1, {1, 2, 3});
     }
@@ -694,8 +693,6 @@ TEST(Sweeper, TheMapRecordsEachSweepOnce) {
   forgotten.swept.clear();
   EXPECT_EQ(CheckStep(swept, forgotten).code(),
             absl::StatusCode::kInvalidArgument);
-  scene.map.level = kFirstLevel;
-  EXPECT_TRUE(absl::IsFailedPrecondition(Apply(scene.map, change).status()));
 }
 
 TEST(SweepBlockers, NamesAServerAfterADayWithoutABreak) {

@@ -17,7 +17,7 @@ for ((n = 1; n <= servers; n++)); do
     --order key --eventual-db 1
 done
 await prints OK redis-cli -p 7101 LISSOM WAIT 1000
-await prints OK redis-cli -p 7101 LISSOM SWEEP # The feature level has risen.
+await prints OK redis-cli -p 7101 LISSOM SWEEP
 
 # A call that fails is harmless here, so this is repeated until none does.
 for_all_keys() {  # for_all_keys SET|DEL

@@ -2,10 +2,10 @@
 # Three servers are upgraded in turn while clients write, and no acknowledged write may be
 # missing in the end.
 #
-#   tests/src/distributed/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_AN_EARLIER_RELEASE]
+#   tests/src/distributed/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_THE_PREVIOUS_RELEASE]
 #
-# One server goes back and forth while --keep-level is set, and a release from 0.3.0 on joins the
-# mixed cluster. Then the level rises, and the old program is refused.
+# The old program joins the mixed cluster while --keep-level is set. Then the level rises, and the
+# old program is rejected.
 #
 # ctest gives no old program, and the new one with --keep-level stands for it. That tests the
 # manual's commands and the rise of the level, but not that two releases understand each
@@ -58,13 +58,6 @@ has_counted() {
   [ "$(redis-cli -p "710$1" GET counter)" -ge "$highest" ]
 }
 
-go_back() {  # go_back N
-  stop "$1"
-  start_old "$1" --servers "$servers"
-  await prints OK redis-cli -p "710$1" LISSOM WAIT 1000
-  await_writes
-}
-
 join_with_the_old_program() {
   start_old 5 --join "$host:7101"
   await prints OK redis-cli -p 7105 LISSOM WAIT 1000
@@ -75,7 +68,7 @@ join_with_the_old_program() {
   await prints OK redis-cli -p 7105 LISSOM WAIT 1000
 }
 
-upgrade_to_a_higher_level() {
+upgrade_in_turn() {
   upgrade 1 --keep-level
   await_writes
   upgrade 2
@@ -85,29 +78,21 @@ upgrade_to_a_higher_level() {
   await_writes
   await prints '"level_held_back_by":[1]' status_of 2
 
-  if ((has_old)); then
-    go_back 2
-    if ((old_level > 1)); then join_with_the_old_program; fi
-    upgrade 2
-    await_writes
-  fi
-  expect "\"level\":$old_level" status_of 3
-
+  if ((has_old)); then join_with_the_old_program; fi
+  expect '"level":5' status_of 3
   upgrade 1
-  for n in 1 2 3; do await prints "\"level\":$new_level" status_of "$n"; done
-  await_writes
+}
 
-  if ((has_old)); then
-    stop 3
-    expect 'written by a later version' "${old[@]}" --dir server3 --listen "$host:7103"
-    start 3
-    start_old 4 --join "$host:7101"
-    await grep -q 'written by a later version' server4.log
-    stop 4
-    start 4 --join "$host:7101"
-    await prints OK redis-cli -p 7104 LISSOM WAIT 1000
-    await_writes
-  fi
+expect_the_old_program_to_be_rejected() {
+  stop 3
+  expect 'newer lissom' "${old[@]}" --dir server3 --listen "$host:7103"
+  start 3
+  start_old 4 --join "$host:7101"
+  await grep -q 'written by a later version' server4.log
+  stop 4
+  start 4 --join "$host:7101"
+  await prints OK redis-cli -p 7104 LISSOM WAIT 1000
+  await_writes
 }
 
 for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
@@ -121,13 +106,10 @@ for ((w = 0; w < writers; ++w)); do
 done
 await_writes
 
-old_level=1 new_level=6
-if ((has_old)) && prints --keep-level "${old[@]}" --help; then old_level=2; fi
-if ((has_old)) && prints 0.4.0 "${old[@]}" --version; then old_level=3; fi
-if ((has_old)) && prints 0.5.0 "${old[@]}" --version; then old_level=4; fi
-if ((has_old)) && prints 0.6.0 "${old[@]}" --version; then old_level=5; fi
-if ((has_old)) && prints 0.7.0 "${old[@]}" --version; then old_level=5; fi
-upgrade_to_a_higher_level
+upgrade_in_turn
+for n in 1 2 3; do await prints '"level":6' status_of "$n"; done
+await_writes
+if ((has_old)); then expect_the_old_program_to_be_rejected; fi
 
 touch enough
 wait "${writing[@]}"

@@ -64,8 +64,6 @@ class OkResults final : public ResultSink {
 
 class OrderedCallsTest : public testing::Test {
  protected:
-  OrderedCallsTest() { map_->level = kSecondLevel; }
-
   // Sets so many keys of one partition in one turn. Returns the store's reads.
   std::vector<size_t> ReadsOfSets(size_t count) {
     const auto results = std::make_shared<OkResults>();

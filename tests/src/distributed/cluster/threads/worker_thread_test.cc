@@ -531,13 +531,11 @@ class HangingDiskTest : public WorkerThreadTest {
   // Starts a worker that is in the midst of a turn, and does not end it.
   void StartBusyWorker() {
     EndWorker();
-    const auto map = std::make_shared<Map>(*map_);
-    map->level = kThirdLevel;
     const std::shared_ptr<Clock> clock(&clock_, [](Clock*) {});
     health_ = std::make_unique<HealthChecks>(
         clock, clock, [] {}, Rule::kNone);
     WorkerThread::Parts parts = Parts();
-    health_->Adopt(map, parts.self);
+    health_->Adopt(map_, parts.self);
     health_->SetLinked(leader_, true);
     health_->Take(leader_, {.kind = HealthCheck::Kind::kAnswer,
                             .asked = clock_.Monotonic(),
@@ -548,7 +546,7 @@ class HangingDiskTest : public WorkerThreadTest {
                                                      .self = parts.self,
                                                      .start = 1,
                                                      .wake = [] {}},
-                                       map);
+                                       map_);
     parts.health = health_.get();
     parts.bypass = bypass_.get();
     worker_ = std::make_unique<WorkerThread>(std::move(parts), /*seed=*/1);

@@ -10,7 +10,6 @@
 #include "src/distributed/cluster/wire/call_errors.h"
 #include "src/distributed/cluster/wire/cluster.pb.h"
 #include "tests/src/distributed/cluster/wire/decode.h"
-#include "tests/src/distributed/cluster/wire/first_level.h"
 #include "tests/src/distributed/cluster/wire/raw_frames.h"
 #include "tests/src/distributed/cluster/wire/samples.h"
 #include "tests/support/expect_ok.h"
@@ -27,6 +26,7 @@ using samples::HelloOf;
 using samples::kBallot;
 using samples::Of;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 
 std::string EncodeAll(std::vector<Message> messages) {
@@ -49,15 +49,6 @@ TEST(Frames, KeepEveryFieldOfEveryMessage) {
   }
 }
 
-// So many messages of the list are those of release 0.2.0.
-TEST(Frames, ReleasedMessagesFitTheFirstLevel) {
-  int released = 0;
-  for (const Message& message : AllMessages()) {
-    if (CheckFirstLevel(message).ok()) ++released;
-  }
-  EXPECT_GE(released, 48);
-}
-
 TEST(Frames, ARequestAndItsReplyMayBeLargerThanAValue) {
   const std::string large(kMaxValueBytes + 1, 'x');
   const ClientCall request = {
@@ -77,6 +68,21 @@ absl::Status Passed(const absl::Status& error) {
       .reply.status();
 }
 
+TEST(Frames, TheLevelsOfAHandshakeAreInTheVersionOfTheMap) {
+  Hello hello = {.server = 1,
+                 .heartbeats = {.newest = {}, .heard = {}, .map = 5}};
+  hello.levels = kOnlyFirstLevel;
+  EXPECT_THAT(EncodeHello(hello),
+              EndsWith(std::string("\x3a\x02\x18\x05\x42\x00", 6)));
+  EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));
+  hello.levels = {.min = 1, .max = 3, .offered = 2};
+  EXPECT_THAT(
+      EncodeHello(hello),
+      EndsWith(std::string(
+          "\x3a\x0a\x18\x85\x80\x80\x80\x80\xc0\xc0\x80\x03\x42\x00", 14)));
+  EXPECT_EQ(Decode(EncodeHello(hello)).value(), Frame(hello));
+}
+
 TEST(Frames, KeepTheReasonOfAnErrorWhateverItsWords) {
   absl::Status error = NotWritten("any words");
   EXPECT_FALSE(IsFinalSpaceRefusal(Passed(error)));
@@ -85,30 +91,6 @@ TEST(Frames, KeepTheReasonOfAnErrorWhateverItsWords) {
   const std::string address = "db1:17379";
   error.SetPayload(kAwaitedAddress, absl::Cord(address));
   EXPECT_EQ(Decode(EncodeRefusal(error)).value(), Frame(Refusal{error}));
-}
-
-TEST(Frames, RefusalsForSpacePassToAndFromServersThatKnowNoReasons) {
-  for (const bool for_now : {false, true}) {
-    const absl::Status refusal = FullDiskRefusal(2, for_now);
-    const std::string text =
-        std::string("nothing was written: the disk of server 2 is full") +
-        (for_now ? " until compactions have freed space"
-                 : ". Reads and deletes go on");
-    EXPECT_EQ(Passed(absl::UnavailableError(text)), refusal);
-
-    proto::Frame frame;
-    ASSERT_TRUE(frame.ParseFromString(
-        EncodeAll({Of(ClientAnswer{refusal})}).substr(8)));
-    proto::Refusal old;  // It begins as their Error does.
-    ASSERT_TRUE(old.ParseFromString(frame.messages()
-                                        .messages(0)
-                                        .client_answer()
-                                        .error()
-                                        .SerializeAsString()));
-    EXPECT_EQ(old.code(), static_cast<int>(absl::StatusCode::kUnavailable));
-    EXPECT_EQ(old.text(), text);
-    EXPECT_EQ(old.unknown_fields(), "");
-  }
 }
 
 TEST(Frames, KeepHandshakes) {

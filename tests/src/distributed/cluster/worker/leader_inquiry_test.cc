@@ -14,7 +14,6 @@ class LeaderInquiry : public SeveralWorkers {
  protected:
   Map MapWith(Epoch epoch, const std::vector<ServerNumber>& owners) const {
     Map map = *map_;
-    map.level = kSecondLevel;
     for (PartitionMap& each : map.partitions)
       each = PartitionMap::Of(epoch, owners);
     return map;

@@ -53,18 +53,15 @@ TEST_F(MessageCheckTest, ACopyHasNoLaterRecords) {
   EXPECT_FALSE(Allows(copy(older, newer)));
 }
 
-TEST_F(MessageCheckTest, TheFirstLevelStoresNothingNew) {
+TEST_F(MessageCheckTest, TheLastDatabaseNeedsTheSixthLevel) {
   const Stamp stamp = {{.epoch = 1, .round = 1, .server = 2, .start = 1}, 1};
-  const Write list = {"k", {stamp, "v", std::nullopt, ValueType::kList}};
-  const Write expiring = {"k", {stamp, "v", 1}};
-  const Write elsewhere = {"k", {stamp, "v"}, Database{2}};
-  for (const Body& body :
-       {Body(list), Body(expiring), Body(elsewhere),
-        Body(Copy{stamp.ballot, {list}}), Body(Found{expiring.record, {}}),
-        Body(Read{"k", {}, Database{2}})}) {
-    for (const FeatureLevel level : {kFirstLevel, kSecondLevel}) {
+  const auto last = static_cast<Database>(kNoEventualDb);
+  const Write write = {"k", {stamp, "v"}, last};
+  for (const Body& body : {Body(write), Body(Copy{stamp.ballot, {write}}),
+                           Body(Read{"k", {}, last})}) {
+    for (const FeatureLevel level : {kMinLevel, kSixthLevel}) {
       map_.level = level;
-      EXPECT_EQ(Allows(body), level == kSecondLevel) << body.index();
+      EXPECT_EQ(Allows(body), level == kSixthLevel) << body.index();
     }
   }
 }

@@ -77,6 +77,20 @@ class WorkerTest : public testing::Test {
     highest_.server = server;
     The<Done>(Take(server, {7, ++calls_}, Promise{highest_}));
   }
+  // The answers of `witness` to the last probes: it does not hear the leader.
+  std::vector<Event> SilenceSeenBy(ServerNumber witness) {
+    std::vector<Event> answers;
+    for (const Outgoing& probe : probes_) {
+      if (probe.to != witness) continue;
+      answers.push_back(
+          EventOf(witness, probe.message.call,
+                  Probed{.about = std::get<Probe>(probe.message.body).about,
+                         .contact = Probed::Contact::kSilent,
+                         .highest = highest_}));
+      answers.back().message.sent = probe.message.sent;
+    }
+    return answers;
+  }
 
   // The messages of one type.
   template <typename Type>
@@ -103,9 +117,11 @@ class WorkerTest : public testing::Test {
     EXPECT_OK(store_->Commit());
     std::vector<Outgoing> all = output.requests;
     all.insert(all.end(), output.answers.begin(), output.answers.end());
-    // It begins to compare copies by itself.
+    probes_ = Only<Probe>(all);
+    // It begins to compare copies and to probe other servers by itself.
     std::erase_if(all, [](const Outgoing& each) {
-      return std::holds_alternative<List>(each.message.body);
+      return std::holds_alternative<List>(each.message.body) ||
+             std::holds_alternative<Probe>(each.message.body);
     });
     return all;
   }
@@ -122,6 +138,7 @@ class WorkerTest : public testing::Test {
   uint64_t start_ = 100;
   uint64_t calls_ = 0;
   Ballot highest_ = kHigh;
+  std::vector<Outgoing> probes_;  // Those of the last step.
 };
 
 // A server forgets a nomination when it restarts, and then asks the first
@@ -163,7 +180,7 @@ TEST_F(WorkerTest, ALateCopyOfAWriteChangesNothing) {
 
 TEST_F(WorkerTest, MessagesOfAnotherEpochAreDropped) {
   EXPECT_TRUE(Take(second_, {7, 1}, Promise{kHigh}, /*epoch=*/2).empty());
-  EXPECT_TRUE(Take(second_, {7, 1}, Promise{kHigh}, /*epoch=*/0).empty());
+  The<Refused>(Take(second_, {7, 1}, Promise{kHigh}, /*epoch=*/0));
   The<Done>(Take(second_, {7, 1}, Promise{kLow}));
 }
 
@@ -462,8 +479,8 @@ TEST_F(WorkerTest, ACallThatAServerWithoutAWorkerRefusesGoesToAnother) {
   EXPECT_EQ(calls[0].to, second_);
   const Message refusal = Worker::RefusalWithoutWorker(calls[0].message);
   // This server is the next owner, and asks for the promises of a leader.
-  EXPECT_FALSE(
-      Only<Promise>(Step({{.from = second_, .message = refusal}})).empty());
+  Step({{.from = second_, .message = refusal}});
+  EXPECT_FALSE(Only<Promise>(Step(SilenceSeenBy(third_))).empty());
 }
 
 TEST_F(WorkerTest, ACallThatCouldNotLeaveIsForwardedOnAgain) {
@@ -520,7 +537,7 @@ TEST_F(WorkerTest, ANewCallDoesNotUseABrokenLink) {
       Step({EventOfCall(Kind::kIncrement)}, {.broken = {third_}});
   EXPECT_TRUE(Only<ClientAnswer>(out).empty());
   EXPECT_TRUE(Only<ClientCall>(out).empty());
-  EXPECT_EQ(Only<Promise>(out).size(), 2u);
+  EXPECT_EQ(Only<Promise>(Step(SilenceSeenBy(second_))).size(), 2u);
 }
 
 // A refusal names the third server, whose link breaks at the same time. The
@@ -593,10 +610,9 @@ TEST_F(WorkerTest, AWriteDoesNotWaitForALinkThatNeverOpens) {
   // The leader stays silent, so this server replaces it. The third one agrees
   // to everything.
   std::vector<Outgoing> out = Wait(2 * Peers::kMinTimeout);
-  EXPECT_TRUE(std::ranges::any_of(
-      out, [this](const Outgoing& each) { return each.to == third_; }));
+  EXPECT_FALSE(SilenceSeenBy(third_).empty());
   for (int step = 0; step < 300 && Only<ClientAnswer>(out).empty(); ++step) {
-    std::vector<Event> answers;
+    std::vector<Event> answers = SilenceSeenBy(third_);
     for (const Outgoing& each : out) {
       if (each.to != third_) continue;
       const bool reads = std::holds_alternative<Read>(each.message.body);

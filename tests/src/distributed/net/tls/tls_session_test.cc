@@ -70,7 +70,6 @@ TEST_F(TlsSessionTest, RefusesAByteThatWasChanged) {
 TEST_F(TlsSessionTest, IsKnownByItsFirstBytes) {
   EXPECT_EQ(BeginsWithTls(one_.wire.substr(0, 6), true), std::nullopt);
   EXPECT_EQ(BeginsWithTls(one_.wire.substr(0, 7), true), true);
-  EXPECT_NE(one_.wire[3], 0) << "version 0.2.0 would wait for more";
   ASSERT_EQ(two_.TakeFrom(one_), absl::OkStatus());
   EXPECT_EQ(BeginsWithTls(two_.wire, false), true);
   EXPECT_EQ(BeginsWithTls("*", true), false);

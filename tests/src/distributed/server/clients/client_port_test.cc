@@ -231,7 +231,7 @@ TEST_F(ClientPortTest, ClosesTheLargestStalledClientAtTheCommonLimit) {
   options_.log = log;
   options_.facts.client_buffer = 16'000'000;
   options_.stall_timeout = absl::Milliseconds(20);
-  cluster_.set_mode({.has_second_level = true, .alone = true});
+  cluster_.set_mode({.alone = true});
   Open();
   EXPECT_EQ(Connect()->Ask("setrange a 14999999 x"), ":15000000\r\n");
   std::vector<std::unique_ptr<TestClient>> clients;

@@ -33,8 +33,8 @@ using testing::ElementsAre;
 using testing::IsEmpty;
 using testing::SizeIs;
 
-constexpr cluster::KeyAccess::Mode kAlone = {
-    .has_second_level = true, .is_only_server = true, .alone = true};
+constexpr cluster::KeyAccess::Mode kAlone = {.is_only_server = true,
+                                             .alone = true};
 
 // The commands as a client library sends them.
 std::string Pipeline(const std::vector<std::string>& lines) {
@@ -165,7 +165,7 @@ TEST_F(ConversationTest, AStrictOrderHoldsForAllKeys) {
     ServerFacts facts;
     facts.order_by_connection = by_flag;
     Start(facts);
-    cluster().set_mode({.has_second_level = true, .is_only_server = !by_flag});
+    cluster().set_mode({.is_only_server = !by_flag});
     Say("INCR n\r\nINCR n\r\nMSET a 1 b 1\r\nSET done 1\r\n");
     EXPECT_THAT(KeysOfCalls(), ElementsAre("n"));
     Finish(0);
@@ -182,7 +182,7 @@ TEST_F(ConversationTest, AServerThatIsAloneGetsAllAtOnce) {
   Say("GET a\r\nMGET a b\r\nINCR a\r\nINCR a\r\nGET a\r\n");
   EXPECT_EQ(Hear(), "$-1\r\n*2\r\n$-1\r\n$-1\r\n");
   EXPECT_THAT(KeysOfCalls(), ElementsAre("a", "a", "a"));
-  cluster().set_mode({.has_second_level = true});
+  cluster().set_mode({});
   Say("INCR a\r\n");
   for (size_t left = 3; left > 0; --left) {
     EXPECT_THAT(calls(), SizeIs(left));
@@ -283,26 +283,6 @@ TEST_F(ConversationTest, ReadsSeveralKeysWithinALimit) {
   Say("SUNION a b\r\n");
   Finish(0, Reply{.value = std::string(kMaxFetchedBytes, 'v')});
   EXPECT_THAT(Ask(""), testing::HasSubstr("more than 128 MiB"));
-}
-
-TEST_F(ConversationTest, TheFirstLevelHasOnlyPlainCalls) {
-  cluster().set_mode({});
-  Say("SET a 1\r\nSET b 1 XX\r\nSETNX c 1\r\nINCR d\r\nDEL e\r\nSTRLEN f\r\n");
-  using Kind = Call::Kind;
-  using Condition = Call::Condition;
-  EXPECT_TRUE(calls() ==
-              (std::vector<Call>{{Kind::kSet, Condition::kNone, "a", "1"},
-                                 {Kind::kSet, Condition::kIfPresent, "b", "1"},
-                                 {Kind::kSet, Condition::kIfAbsent, "c", "1"},
-                                 {Kind::kIncrement, Condition::kNone, "d", ""},
-                                 {Kind::kDelete, Condition::kNone, "e", ""},
-                                 {Kind::kGet, Condition::kNone, "f", ""}}));
-  EXPECT_EQ(Ask("MGET a b"),
-            "+OK\r\n$-1\r\n:1\r\n:1\r\n:0\r\n:0\r\n*2\r\n$1\r\n1\r\n$-1\r\n");
-  for (const char* const line :
-       {"SET a 1 EX 9", "SET a 1 NX GET", "HSET a f 1", "SELECT 2\r\nGET a"}) {
-    EXPECT_THAT(Ask(line), testing::HasSubstr("needs feature level 2")) << line;
-  }
 }
 
 TEST_F(ConversationTest, TheEventualDatabaseTakesBlindWritesWithExpiry) {
@@ -528,11 +508,10 @@ TEST_F(ConversationTest, EndsWithQuitAndWithAProtocolError) {
 TEST_F(ConversationTest, AnswersAsIfCommandsRanOneAfterTheOther) {
   Random random(TestSeed());
   const auto key = [&] { return absl::StrCat(" k", random.Uniform(4)); };
-  for (int round = 0; round < 3; ++round) {
+  for (int round = 0; round < 2; ++round) {
     ServerFacts facts;
     facts.order_by_connection = round == 1;
     Start(facts);
-    cluster().set_mode({.has_second_level = round != 2});
     TestConnection one_by_one;
     std::string heard;
     std::string expected;

@@ -67,8 +67,7 @@ TEST_F(AccessTest, AStrangerCanOnlyAuthenticateOrLeave) {
 }
 
 TEST_F(AccessTest, ReadsOfAPipelineHaveTheRightsAndTheRoomOfTheirUser) {
-  client_.cluster().set_mode(
-      {.has_second_level = true, .is_only_server = true, .alone = true});
+  client_.cluster().set_mode({.is_only_server = true, .alone = true});
   const std::string get = "*2\r\n$3\r\nGET\r\n$1\r\nk\r\n";
   client_.Say(get + get + get);
   EXPECT_THAT(client_.Hear(), testing::Not(HasSubstr("$-1")));

@@ -374,7 +374,6 @@ TEST_F(CommandsTest, ChangesOfTheMapSayWhatWillMove) {
 
 TEST_F(CommandsTest, APartialReplacementSaysWhatTheServerKeeps) {
   cluster::Map map = cluster::CreatedMap(5);
-  map.level = cluster::kSecondLevel;
   for (auto& each : map.partitions)
     each = cluster::PartitionMap::Of(1, {1, 2, 3});
   map.partitions[7] = cluster::PartitionMap::Of(1, {1, 3, 0});

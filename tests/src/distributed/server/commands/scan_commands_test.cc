@@ -48,7 +48,6 @@ class AllKeys : public testing::Test {
   static std::shared_ptr<const cluster::Map> SingleServerMap() {
     cluster::Map map =
         *cluster::FixedMap({.addresses = {"a"}, .copies = 1, .partitions = 64});
-    map.level = cluster::kSecondLevel;
     return std::make_shared<const cluster::Map>(map);
   }
 

@@ -98,11 +98,6 @@ TEST(Transactions, ARefusedCommandLetsNothingBeWritten) {
   EXPECT_EQ(reply,
             "-ERR the commands of a transaction may take at most 32 MiB\r\n");
   Check(client, {{"EXEC", kAborted}});
-  client.cluster().set_mode({.has_second_level = false});
-  Check(client, {{"MULTI; SET k 1", "-ERR MULTI needs feature level 2..."},
-                 {"EXEC", kAborted},
-                 {"EVAL return 0", "-ERR EVAL needs feature level 2..."},
-                 {"EXISTS k", ":0"}});
 }
 
 TEST(Transactions, ExecAnswersNullAfterAChangeOfTheWatchedKey) {

@@ -92,7 +92,7 @@ TEST_F(CommandStatsTest, ReportsSlowCommandsWithShortenedArguments) {
   Call("SET a 1", absl::Milliseconds(9), ok);
   Call("SET a " + std::string(130, 'v'), absl::Milliseconds(10), ok);
   slow_->set_threshold(absl::ZeroDuration());
-  client_.cluster().set_mode({.has_second_level = true, .alone = true});
+  client_.cluster().set_mode({.alone = true});
   Ask("GET a\r\nAUTH secret");
   std::string many;
   for (int i = 0; i < 30; ++i) many += " x";
