@@ -1,4 +1,4 @@
-# A cluster of lissomd that grows and shrinks with its load. docs/cluster/start.md shows
+# A cluster of lissomd that grows and shrinks with its load. README.md shows
 # how to make the secrets lissom-tls and lissom-users, and the Containerfile the image.
 # After you have applied a change of the pods, run update.sh.
 

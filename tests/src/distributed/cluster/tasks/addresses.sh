@@ -15,7 +15,7 @@ await prints OK redis-cli -p 7102 SET seal fish
 
 stop 2 KILL
 stop 3 KILL
-await prints $'OK\nOK' from_manual operating.md local-quorum
+await prints $'OK\nOK' from_manual consistency.md local-quorum
 stop 1
 
 from_manual operating.md move

@@ -34,7 +34,7 @@ ip link set pods up
 ln -s /bin/true bin/kubectl
 mkdir secrets
 namespace=store
-from_manual start.md kubernetes
+from_manual ../../examples/kubernetes/README.md kubernetes
 ln -s "$PWD/certificates/lissom-clients" secrets/tls
 ln -s "$PWD" secrets/users
 export LISSOM_DOMAIN=lissom.$namespace.svc LISSOM_SECRETS=$PWD/secrets
