@@ -99,18 +99,17 @@ WritePathDeps DbImpl::WriteDeps() {
 }
 
 DbDeps DbImpl::SharedDeps() {
-  return DbDeps({*this}, {parts_.options},
-                {parts_.path, parts_.lock, *parts_.source},
-                {*parts_.options.executor, parts_.pool}, {*parts_.versions},
-                {memtable_memory_, *this}, {metrics_}, {events_},
-                {space_, *parts_.reserve}, {logs_}, {*writes_}, {*snapshots_},
-                {state_, state_.mu()}, {families_}, {locks_},
-                {parts_.hold.get(), parts_.close_saves_unlogged}, {cleaner_},
-                {output_}, {compactions_}, {flushes_}, {sealer_});
+  return DbDeps(
+      {*this}, {parts_.options}, {parts_.path, parts_.lock, *parts_.source},
+      {*parts_.options.executor, parts_.pool}, {*parts_.versions},
+      {memtable_memory_}, {metrics_}, {events_}, {space_, *parts_.reserve},
+      {logs_}, {*writes_}, {*snapshots_}, {state_, state_.mu()}, {families_},
+      {locks_}, {parts_.hold.get(), parts_.close_saves_unlogged}, {cleaner_},
+      {output_}, {compactions_}, {flushes_}, {sealer_});
 }
 
 DbImpl::~DbImpl() {
-  memtable_memory_.Leave(*this);
+  memtable_memory_.Leave(budget_);
   // Close has done this, unless Open has failed after it created this object.
   events_.Close();
   // The default executor waits here for our tasks, before the members that they
@@ -124,7 +123,7 @@ DbImpl::~DbImpl() {
 
 void DbImpl::Start() {
   state_.SetOwner(weak_from_this());
-  memtable_memory_.Join(*this);
+  memtable_memory_.Join(budget_);
   for (const std::string& path : std::exchange(parts_.unremoved, {})) {
     cleaner_.remover().NoteUnremoved(path);
   }
@@ -146,7 +145,7 @@ void DbImpl::Start() {
 
 absl::Status DbImpl::Close() {
   absl::Status status = closer_.Close();
-  if (closed()) memtable_memory_.Leave(*this);
+  if (closed()) memtable_memory_.Leave(budget_);
   parts_.close_files();
   return status;
 }

@@ -54,9 +54,7 @@
 
 namespace lissom {
 
-class DbImpl final : public DbCore,
-                     private DbOwner,
-                     private MemtableMemory::Member {
+class DbImpl final : public DbCore, private DbOwner {
  public:
   // DB::Open without the facade.
   static absl::StatusOr<std::shared_ptr<DbImpl>> Open(
@@ -139,13 +137,11 @@ class DbImpl final : public DbCore,
   absl::Status FlushAndReleaseLogs();
   bool HoldsFiles() const;
 
-  void FlushSoon() override { triggers_.FlushSoon(); }
-
   // As in WriteOwner.
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+  absl::Status MakeRoom(const WaitLimit& wait_limit,
                         const WriteRequest& request) override {
     family_manager_.SetWriteLimits();
-    return backpressure_.MakeRoom(seal, wait_limit, &request);
+    return backpressure_.MakeRoom(wait_limit, &request);
   }
   void OnGrowth() override {
     sealer_.NoteGrowth();

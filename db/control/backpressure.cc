@@ -128,8 +128,7 @@ std::optional<Backpressure::Obstacle> Backpressure::FirstObstacle(
     if (share.has_put) {
       if (auto obstacle = FailedLevel0(write, *keyspace)) return obstacle;
     }
-    if (share.bytes != 0 && keyspace->active_is_full() &&
-        !budget_.MaySeal({keyspace})) {
+    if (share.bytes != 0 && budget_.IsStopped(*keyspace)) {
       return Obstacle{StallCause::kMemtables, keyspace};
     }
     if (auto obstacle = Backlog(*keyspace)) return obstacle;
@@ -508,54 +507,36 @@ absl::Status Backpressure::CheckLimit(uint64_t bytes) {
 
 // --- As the leader of the write queue ---------------------------------------
 
-absl::Status Backpressure::MakeRoom(bool seal, const WaitLimit& wait_limit,
+absl::Status Backpressure::MakeRoom(const WaitLimit& wait_limit,
                                     const WriteRequest* request) {
-  Keyspaces full = deps_.sealer.FullKeyspaces(seal);
+  const Keyspaces due = budget_.TakeDue(request);
+  const bool is_large = wait_limit.large_bytes != 0;
   // The writes to a family whose full memtable cannot be sealed now wait
   // outside the queue. A large batch keeps its place, because there smaller
   // writes would always take the room that it waits for.
-  if (wait_limit.large_bytes == 0 && !full.empty()) {
+  if (request != nullptr && !is_large) {
+    const FamilyShares shares = SharesOf(*request, /*notes_puts=*/false);
     MutexLock lock(deps_.mu);
-    const auto is_stopped = [this](Keyspace* keyspace) LISSOM_DB_LOCKED {
-      return keyspace->active_is_full() && !budget_.MaySeal({keyspace});
-    };
-    if (std::erase_if(full, is_stopped) != 0) {
-      deps_.state.throttle().Set(StallCause::kMemtables, 1);
-      deps_.writes
-          .NeedRoom();  // So the next leader looks at its families, too.
-      if (request != nullptr &&
-          FirstObstacle({.shares = SharesOf(*request, /*notes_puts=*/false)})) {
+    for (const FamilyShare& share : shares) {
+      Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
+      if (keyspace != nullptr && budget_.IsStopped(*keyspace))
         return SentBackError();
-      }
     }
   }
-  deps_.sealer.AddOverdue(budget_.TakeSealLargest(), &full);
-  // A large batch would have to wait until these are flushed.
-  if (full.empty() && wait_limit.large_bytes == 0)
-    full = budget_.RequestedKeyspaces();
-  LISSOM_RETURN_IF_ERROR(WaitAndSeal(full, wait_limit));
+  LISSOM_RETURN_IF_ERROR(WaitAndSeal(due, wait_limit));
   // The memtable that was just sealed may be large, too.
-  return wait_limit.large_bytes == 0 || full.empty()
-             ? absl::OkStatus()
-             : WaitAndSeal(/*sealing=*/{}, wait_limit);
+  return is_large && !due.empty() ? WaitAndSeal(/*sealing=*/{}, wait_limit)
+                                  : absl::OkStatus();
 }
 
 void Backpressure::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
-  const auto exceeds_share = [this] {
-    MutexLock lock(deps_.mu);
-    return budget_.ExceedsEqualShare();
-  };
   const auto flush = [&]() -> absl::Status {
-    deps_.writes.memtable()->CountMemory();
-    budget_.NoteGrowth();
-    while (exceeds_share()) {
-      const Keyspaces largest = deps_.sealer.LargestKeyspaces();
-      if (largest.empty()) break;
-      budget_.TakeSealLargest();  // The next leader need not repeat this seal.
+    while (true) {
+      const Keyspaces largest = budget_.TakeExcess();
+      if (largest.empty()) return absl::OkStatus();
       LISSOM_RETURN_IF_ERROR(WaitAndSeal(largest, wait_limit));
       LISSOM_RETURN_IF_ERROR(WaitAndSeal(/*sealing=*/{}, wait_limit));
     }
-    return absl::OkStatus();
   };
   // The write has succeeded. An error that lasts fails the next one.
   Quietly([&] { deps_.writes.RunExclusive(flush, wait_limit).IgnoreError(); });
@@ -589,7 +570,7 @@ absl::Status Backpressure::SealChanged(const Family* only) {
 absl::Status Backpressure::SealRequested() {
   const auto requested = [this] {
     MutexLock lock(deps_.mu);
-    return deps_.flushes.queue().Requested();
+    return budget_.Requested();
   };
   if (requested().empty()) return absl::OkStatus();
   return deps_.writes.RunIfWritable(
@@ -655,12 +636,6 @@ void Backpressure::NoteShape() {
     NoteCondition(
         throttle.active() ? StallCondition::kDelayed : StallCondition::kNormal,
         {.cause = cause, .keyspace = is_of_tree ? strained : nullptr});
-  }
-  // A put during a flush may have found no room for a requested one. Without
-  // timers only the next put can begin it.
-  if (budget_.FlushesHoldTooMuch(0) ||
-      !deps_.flushes.queue().Requested().empty()) {
-    deps_.writes.NeedRoom();
   }
 }
 

@@ -91,7 +91,7 @@ class Backpressure {
 
   // As WriteOwner::MakeRoom; a caller without a request is not sent back. This,
   // SealChanged and Seal are for the leader.
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+  absl::Status MakeRoom(const WaitLimit& wait_limit,
                         const WriteRequest* request = nullptr);
   // Call this after the write of a batch that is larger than the database's
   // equal share of the memory, because no further write may come that would

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <utility>
 
 #include "db/compaction/dead_tables.h"
 #include "db/compaction/hidden_bytes.h"
@@ -50,33 +51,6 @@ void TablesToFree::Add(const KeyRange& keys) {
 
 }  // namespace
 
-bool FlushTriggers::TrySeal(bool more, absl::FunctionRef<Keyspaces()> choose) {
-  return deps_.writes.TryRunExclusive([&] {
-    const Keyspaces chosen = choose();
-    return chosen.empty() ? absl::OkStatus()
-                          : deps_.sealer.SealMemtables(chosen, more);
-  });
-}
-
-void FlushTriggers::FlushSoon() {
-  Quietly([this] {
-    deps_.state.Schedule(Executor::Priority::kHigh, [this] { FlushIfIdle(); });
-  });
-}
-
-void FlushTriggers::FlushIfIdle() {
-  {
-    MutexLock lock(deps_.mu);
-    if (deps_.state.closing()) return;
-    // The end of that flush asks again, if it is still needed.
-    if (!deps_.flushes.queue().empty()) return budget_.ReportActiveBytes();
-  }
-  const auto largest = [this] { return deps_.sealer.LargestKeyspaces(); };
-  if (TrySeal(/*more=*/false, largest)) return;
-  MutexLock lock(deps_.mu);
-  if (!deps_.state.closing()) budget_.ReportActiveBytes();
-}
-
 void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
   std::map<uint32_t, TablesToFree> all;  // By column family.
   ForEachRange(batch, [&](uint32_t family, const KeyRange& keys) {
@@ -96,24 +70,17 @@ void FlushTriggers::FlushIfTablesAreHidden(const WriteBatch& batch) {
     if (tables.version != nullptr && !tables.is_enough()) tables.Add(keys);
     return absl::OkStatus();
   }).IgnoreError();  // The batch was read before.
-  bool is_any_new = false;
-  {
+  for (auto& [family, tables] : all) {
+    // The version would keep the files of the tables.
+    if (std::exchange(tables.version, nullptr) == nullptr) continue;
     MutexLock lock(deps_.mu);
-    for (const auto& [family, tables] : all) {
-      if (tables.version == nullptr) continue;
-      if (!tables.is_enough()) {
-        unmeasured_.insert(family);
-        continue;
-      }
-      Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
-      if (keyspace == nullptr || keyspace->flush_requested()) continue;
-      deps_.flushes.queue().RequestFlush(*keyspace, tables.memtable_id);
-      is_any_new = true;
+    if (tables.is_enough()) {
+      budget_.RequestSeal(family, tables.memtable_id);
+    } else {
+      unmeasured_.insert(family);
+      MeasureLater();
     }
-    MeasureLater();
   }
-  all.clear();  // The versions would keep the files of the tables.
-  if (is_any_new) ScheduleRequested();
 }
 
 // The delay limits how often a memtable is measured, however many range deletes
@@ -137,15 +104,13 @@ void FlushTriggers::MeasureRangeDeletes() {
       MutexLock lock(deps_.mu);
       families.swap(unmeasured_);
     }
-    for (const uint32_t family : families) {
-      if (Measure(family)) ScheduleRequested();
-    }
+    for (const uint32_t family : families) Measure(family);
     MutexLock lock(deps_.mu);
     MeasureLater();
   });
 }
 
-bool FlushTriggers::Measure(uint32_t family) {
+void FlushTriggers::Measure(uint32_t family) {
   // These keep what they refer to, even if the family is dropped meanwhile.
   Ref<const Memtable> memtable;
   std::shared_ptr<const Version> version;
@@ -156,7 +121,7 @@ bool FlushTriggers::Measure(uint32_t family) {
     // If writes are refused, Resume flushes all memtables.
     if (deps_.state.closing() || !deps_.writes.latched().ok() ||
         keyspace == nullptr || keyspace->active_is_empty()) {
-      return false;
+      return;
     }
     // The range deletes may also hide what is being flushed.
     if (!keyspace->sealed().empty()) unmeasured_.insert(family);
@@ -167,42 +132,8 @@ bool FlushTriggers::Measure(uint32_t family) {
   const uint64_t hidden = HiddenBytes(
       *memtable, deps_.writes.visible().load(std::memory_order_acquire),
       *version, [this] { return deps_.families.closed(); });
-  if (hidden < worth_a_flush) return false;
   MutexLock lock(deps_.mu);
-  Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
-  if (deps_.state.closing() || keyspace == nullptr ||
-      keyspace->active().get() != memtable.get()) {
-    return false;
-  }
-  deps_.flushes.queue().RequestFlush(*keyspace, memtable->id());
-  return true;
-}
-
-void FlushTriggers::ScheduleRequested() {
-  try {
-    deps_.state.Schedule(Executor::Priority::kHigh,
-                         [this] { FlushRequested(); });
-  } catch (...) {
-    deps_.writes.NeedRoom();  // The next leader does it.
-  }
-}
-
-// This never queues for leadership: the leader may wait for a job that needs
-// this thread. If there are writers in the queue, the next leader seals the
-// memtables (MakeRoom). If none comes, the next attempt does. Without timers
-// they wait for the next write.
-void FlushTriggers::FlushRequested() {
-  constexpr absl::Duration kDelay = absl::Milliseconds(100);
-  if (!deps_.writes.queue().busy()) {
-    TrySeal(/*more=*/true, [this] { return budget_.RequestedKeyspaces(); });
-  }
-  MutexLock lock(deps_.mu);
-  // If writes are refused, Resume flushes all memtables.
-  if (!deps_.writes.latched().ok() || deps_.flushes.queue().Requested().empty())
-    return;
-  deps_.writes.NeedRoom();
-  deps_.state.CallLater(kDelay, Executor::Priority::kHigh,
-                        [this] { FlushRequested(); });
+  if (hidden >= worth_a_flush) budget_.RequestSeal(family, memtable->id());
 }
 
 void FlushTriggers::OnSlowReads(uint32_t family, uint64_t memtable_id) {
@@ -233,22 +164,14 @@ void FlushTriggers::CompactSlowTables(uint32_t id) {
 
 void FlushTriggers::FlushSkippedTombstones(uint32_t family,
                                            uint64_t memtable_id) {
-  const auto helps = [&] {
-    MutexLock lock(deps_.mu);
-    const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
-    // A snapshot that is older than the memtable's first entry keeps all its
-    // tombstones.
-    return !deps_.state.closing() && keyspace != nullptr &&
-           keyspace->sealed().empty() && !keyspace->active_is_empty() &&
-           keyspace->active()->id() == memtable_id &&
-           deps_.snapshots.ForJob().front() > keyspace->sealed_sequence();
-  };
-  if (deps_.writes.queue().busy() || !helps()) return;
-  // This never queues for leadership: the leader may wait for a compaction that
-  // needs this thread.
-  TrySeal(/*more=*/true, [&] {
-    return helps() ? Keyspaces{deps_.families.KeyspaceOf(family)} : Keyspaces();
-  });
+  MutexLock lock(deps_.mu);
+  const Keyspace* const keyspace = deps_.families.KeyspaceOf(family);
+  // A snapshot that is older than the memtable's first entry keeps all its
+  // tombstones.
+  if (keyspace != nullptr && keyspace->sealed().empty() &&
+      deps_.snapshots.ForJob().front() > keyspace->sealed_sequence()) {
+    budget_.RequestSeal(family, memtable_id);
+  }
 }
 
 }  // namespace lissom

@@ -1,13 +1,9 @@
-// FlushTriggers has memtables flushed before they are full, for reasons that do
-// not come from the size of a write:
+// FlushTriggers finds memtables that are worth flushing before they are full,
+// and requests their seal from the MemtableBudget:
 //
-//   another database needs the memory of an idle one
 //   range deletes hide large tables, which can be removed after a flush
 //   range deletes hide large parts of tables, or of their own memtable
 //   iterators have skipped many tombstones
-//
-// Each of them only schedules a task. The task never queues for leadership: the
-// leader may wait for a job that needs its thread.
 //
 // Threads: thread-safe. Only MeasureRangeDeletes reads files, and no other
 //   function waits. The database's mutex must not be held.
@@ -18,7 +14,6 @@
 #include <set>
 
 #include "db/control/memtable_budget.h"
-#include "db/control/memtable_sealer.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
@@ -26,17 +21,14 @@
 
 namespace lissom {
 
-using FlushTriggersDeps =
-    DepsOn<part::Writes, part::Snapshots, part::State, part::Families,
-           part::Compactions, part::Flushes, part::Sealer>;
+using FlushTriggersDeps = DepsOn<part::Writes, part::Snapshots, part::State,
+                                 part::Families, part::Compactions>;
 
 class FlushTriggers {
  public:
   FlushTriggers(const FlushTriggersDeps& deps, MemtableBudget& budget)
       : deps_(deps), budget_(budget) {}
 
-  // As MemtableMemory::Member::FlushSoon.
-  void FlushSoon();
   // The batch was written. Requests a flush of each family in which its range
   // deletes hide as many bytes of tables as a memtable has. For the other
   // families, a timer calls MeasureRangeDeletes.
@@ -51,16 +43,8 @@ class FlushTriggers {
 
  private:
   void MeasureLater() LISSOM_DB_LOCKED;
-  // Seals those that `choose` returns, if any, as in
-  // WritePath::TryRunExclusive.
-  bool TrySeal(bool more, absl::FunctionRef<Keyspaces()> choose);
-  // True: it has requested a flush.
-  bool Measure(uint32_t family);
-  void ScheduleRequested();
-
-  // The tasks of the functions above.
-  void FlushIfIdle();
-  void FlushRequested();
+  void Measure(uint32_t family);
+  // The tasks of OnSlowReads.
   void CompactSlowTables(uint32_t id);
   void FlushSkippedTombstones(uint32_t family, uint64_t memtable_id);
 

@@ -1,22 +1,36 @@
-// MemtableBudget keeps the memtables of an open database within their memory:
-// the share of all its column families together, and the budget that it may
-// share with other databases. It says when a memtable must be sealed early, and
-// when writes must wait for a flush. It never waits itself.
+// MemtableBudget accounts for the memtables of a database. It decides which of
+// them are sealed and when, and it says whether there is room for more.
+// MemtableSealer does the sealing, and Backpressure does all the waiting.
 //
-// With several families, half of the share is for active memtables, and half
-// for those that are being flushed. If there are many active ones, they may use
-// three quarters.
+//   reason                                   what is sealed
+//   a memtable is full                       that memtable
+//   the active memtables use too much        the largest ones
+//   the WALs exceed max_total_wal_size       those that need the oldest WAL
+//   another database needs memory            the largest ones
+//   a flush would free space or save time    the requested one (FlushTriggers)
 //
-// Threads: the first two functions are for the leader of the writes, which
-//   must not hold the database's mutex. The others require the mutex.
+// The leader of the writes seals memtables for the first three reasons, before
+// it writes. No write waits for the last two: they are requests, which a task
+// carries out if no write comes first.
+//
+// The memtables of all column families have two limits:
+//
+// - The share of the database, if it has several families. Half of it is for
+//   active memtables, and half for those that are being flushed. If there are
+//   many active ones, they may use 75%.
+// - The limit of all databases that share their memory (MemtableMemory).
+//
+// Threads: thread-safe, except for the functions that are for the leader. The
+//   leader must not hold the database's mutex when it calls them.
 #ifndef LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
 #define LISSOM_DB_CONTROL_MEMTABLE_BUDGET_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
-#include <utility>
 
+#include "db/control/memtable_sealer.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/flush_manager.h"
 
@@ -24,23 +38,11 @@ namespace lissom {
 
 using MemtableBudgetDeps =
     DepsOn<part::Options, part::Executor, part::Memory, part::Writes,
-           part::State, part::Families, part::Flushes>;
+           part::State, part::Families, part::Flushes, part::Sealer>;
 
-class MemtableBudget {
+class MemtableBudget final : public MemtableMemory::Member {
  public:
   static constexpr size_t kNoLimit = SIZE_MAX;
-
-  explicit MemtableBudget(const MemtableBudgetDeps& deps)
-      : deps_(deps), queue_(deps.flushes.queue()) {}
-
-  // As WriteOwner::OnGrowth.
-  void NoteGrowth();
-  // Has it found that the largest memtables must be sealed? True only once
-  // for each time that it has.
-  bool TakeSealLargest() { return std::exchange(seal_largest_, false); }
-
-  // Those with a requested flush whose memtables may be sealed now.
-  Keyspaces RequestedKeyspaces() LISSOM_DB_UNLOCKED;
 
   // What is left of some memory before writes must wait for a flush.
   struct Room {
@@ -51,45 +53,79 @@ class MemtableBudget {
       return 1 - 2 * static_cast<double>(bytes) / static_cast<double>(of);
     }
   };
+
+  explicit MemtableBudget(const MemtableBudgetDeps& deps)
+      : deps_(deps),
+        active_(deps.writes.memtables()),
+        queue_(deps.flushes.queue()) {}
+
+  // These three are for the leader. The first is WriteOwner::OnGrowth.
+  void NoteGrowth();
+  // Returns the memtables that must be sealed before `request` is written.
+  // Those of stopped families are left out, unless the batch is larger than a
+  // memtable. `request` is null if the leader is not a write.
+  Keyspaces TakeDue(const WriteRequest* request);
+  // Counts what the last write has added. Returns the largest memtables if the
+  // database then exceeds its equal share of the shared memory.
+  Keyspaces TakeExcess();
+
+  // Are there so few sealed memtables that these may be sealed, too?
+  bool MaySeal(const Keyspaces& sealing) const LISSOM_DB_LOCKED;
+  // Is the family's memtable full, but may not be sealed yet? Only the writes
+  // to this family have to wait then.
+  bool IsStopped(Keyspace& keyspace) const LISSOM_DB_LOCKED {
+    return keyspace.active_is_full() && !MaySeal({&keyspace});
+  }
+  // Do the memtables that are being flushed need so much memory that all writes
+  // must wait? Every flush ends at some time, and the wait with it.
+  // `large_bytes` as in WaitLimit.
+  bool FlushesHoldTooMuch(size_t large_bytes) const LISSOM_DB_LOCKED;
   Room RoomOf(const Keyspace& keyspace) const LISSOM_DB_LOCKED {
     return RoomOf(keyspace, ActiveBytes());
   }
-  // Tells the throttle the highest pressure of all column families.
-  void UpdatePressure() LISSOM_DB_LOCKED;
-  // These tell the memory that is shared with other databases what has changed.
+
+  // Has the memtable with this id sealed soon, if it is still active.
+  void RequestSeal(uint32_t family, uint64_t memtable_id) LISSOM_DB_LOCKED;
+  // The memtables that were requested, and are not sealed yet.
+  Keyspaces Requested() LISSOM_DB_LOCKED;
+  // As in MemtableMemory::Member.
+  void FlushSoon() override;
+
+  // Call the first one after a seal, the second one when a flush may have
+  // ended, and the third one after a family was dropped.
   void NoteSealed() LISSOM_DB_LOCKED;
-  void ReportActiveBytes() LISSOM_DB_LOCKED {
-    deps_.memory.StillHolds(deps_.member, CountActiveBytes());
-  }
   void NoteShape() LISSOM_DB_LOCKED;
-  // Do the memtables of all databases exceed their common limit, while this
-  // database holds more than its equal share of it?
-  bool ExceedsEqualShare() const LISSOM_DB_LOCKED;
-  // Are there so few sealed memtables that these may be sealed, too?
-  bool MaySeal(const Keyspaces& sealing) LISSOM_DB_LOCKED;
-  // Do the memtables that are being flushed need so much memory that writes
-  // must wait? Every flush ends at some time, and the wait with it.
-  // `large_bytes` as in WaitLimit.
-  bool FlushesHoldTooMuch(size_t large_bytes) LISSOM_DB_LOCKED;
+  void ReportActiveBytes() LISSOM_DB_LOCKED {
+    deps_.memory.StillHolds(*this, CountActiveBytes());
+  }
 
  private:
-  // There are several column families, and the memtables that are being flushed
-  // use more than half of the share, or more than the active ones leave. No
-  // other may be sealed until a flush has ended.
-  bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
   // The first one is quick, but still counts the memtables of a running seal.
   size_t ActiveBytes() const LISSOM_DB_LOCKED;
   size_t CountActiveBytes() const LISSOM_DB_LOCKED;
+  bool ExceedsEqualShare() const LISSOM_DB_LOCKED;
+  bool FlushesHoldTheirPart(size_t active_bytes) const LISSOM_DB_LOCKED;
   Room RoomOf(const Keyspace& keyspace,
               size_t active_bytes) const LISSOM_DB_LOCKED;
+  void UpdatePressure() LISSOM_DB_LOCKED;
+
+  Keyspaces Largest() const LISSOM_DB_LOCKED;
+  void AddKeepersOfWals(Keyspaces* due) LISSOM_DB_LOCKED;
+  Keyspaces RequestedWithRoom() LISSOM_DB_LOCKED;
+  void SealRequested(bool more) LISSOM_DB_UNLOCKED;
+
   void PrepareHugePage() LISSOM_DB_LOCKED;
   void KeepMemory() LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
   const MemtableBudgetDeps deps_;
+  const ActiveMemtables& active_;
   const FlushQueue& queue_;
   bool seal_largest_ = false;      // Only the leader uses it.
   std::weak_ptr<void> preparing_;  // Expires with the task of PrepareHugePage.
+  // The id of the requested memtable of each family.
+  std::map<uint32_t, uint64_t> requested_ ABSL_GUARDED_BY(db_mutex);
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;  // For SealRequested.
   // The size of all active memtables together at which the largest ones must be
   // sealed, if there are several column families.
   size_t max_active_bytes_ ABSL_GUARDED_BY(db_mutex) = kNoLimit;

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <functional>
 #include <utility>
-#include <vector>
 
 #include "db/write/write_throttle.h"
 #include "util/error.h"
@@ -40,7 +39,7 @@ MemtableSealer::MemtableSealer(const MemtableSealerDeps& deps)
           },
           [this] { RunLogJob(); }) {}
 
-void MemtableSealer::Add(
+void MemtableSealer::AddChanged(
     Keyspaces* sealing,
     absl::FunctionRef<bool(const FamilyMemtable&)> matches) {
   memtables_.ForEach([&](const FamilyMemtable& active) {
@@ -52,84 +51,10 @@ void MemtableSealer::Add(
 
 Keyspaces MemtableSealer::ChangedKeyspaces(const Family* only) {
   Keyspaces changed;
-  Add(&changed, [only](const FamilyMemtable& active) {
+  AddChanged(&changed, [only](const FamilyMemtable& active) {
     return only == nullptr || only->id == active.family;
   });
   return changed;
-}
-
-Keyspaces MemtableSealer::FullKeyspaces(bool seal_default) {
-  Keyspaces full;
-  if (seal_default) full.push_back(&deps_.families.default_keyspace());
-  Add(&full, [](const auto& active) {
-    return active.family != 0 && active.is_full();
-  });
-  return full;
-}
-
-void MemtableSealer::AddOverdue(bool is_crowded, Keyspaces* sealing) {
-  if (sealing->empty() && is_crowded) *sealing = LargestKeyspaces();
-  // Sealing the first memtable ends a log, so the current log must be long
-  // enough. Further memtables cost no further log.
-  if (sealing->empty() ? deps_.writes.logs_are_full()
-                       : deps_.writes.logs_over_limit()) {
-    AddKeepersOfOldestLog(sealing);
-  }
-  if (!sealing->empty()) AddTinyKeepers(sealing);
-}
-
-// Adds all other memtables if they would keep logs of many times their size.
-// Those logs would also need a sync, and their share of the reserve.
-void MemtableSealer::AddTinyKeepers(Keyspaces* sealing) {
-  constexpr uint64_t kTimes = 32;
-  constexpr uint64_t kCostOfTable = 256 << 10;  // For its sync, in bytes.
-  const uint64_t max_bytes = deps_.writes.wal_bytes() / kTimes;
-  if (max_bytes < kCostOfTable) return;
-  SortById(sealing);
-  uint64_t bytes = 0;
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    if (HasFamily(*sealing, active.family)) return;
-    bytes += kCostOfTable + active.memtable->memory_bytes();
-  });
-  if (bytes == 0 || bytes > max_bytes) return;
-  MutexLock lock(deps_.mu);
-  // Leave out those for which a write would have to wait.
-  Add(sealing, [this](const FamilyMemtable& active) LISSOM_DB_LOCKED {
-    return deps_.families.KeyspaceOf(active.family)->MaySeal();
-  });
-}
-
-// Adds the keyspaces that need the oldest log for changes in active memtables.
-// Otherwise a family that is never full would keep the logs forever.
-void MemtableSealer::AddKeepersOfOldestLog(Keyspaces* sealing) {
-  uint64_t oldest = UINT64_MAX;
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    oldest = std::min(oldest, active.memtable->log_number());
-  });
-  // Those that need only the current log do not keep older ones.
-  if (!sealing->empty() && oldest == deps_.writes.log_number()) return;
-  Add(sealing, [oldest](const FamilyMemtable& active) {
-    return active.memtable->log_number() <= oldest;
-  });
-}
-
-// A seal costs a log, several syncs and an edit, however small its memtables
-// are. So many small ones share that cost. The others stay, and become larger.
-Keyspaces MemtableSealer::LargestKeyspaces() {
-  std::vector<std::pair<size_t, uint32_t>> heap;  // The bytes and the family.
-  size_t all_bytes = 0;
-  memtables_.ForEach([&](const FamilyMemtable& active) {
-    heap.emplace_back(active.memtable->memory_bytes(), active.family);
-    all_bytes += heap.back().first;
-  });
-  std::make_heap(heap.begin(), heap.end());
-  Keyspaces largest;
-  for (size_t bytes = 0; bytes < all_bytes / 8; heap.pop_back()) {
-    std::pop_heap(heap.begin(), heap.end());
-    bytes += heap.back().first;
-    largest.push_back(deps_.families.KeyspaceOf(heap.back().second));
-  }
-  return largest;
 }
 
 // Memtables with unlogged changes are sealed together, so none that stays needs
@@ -278,7 +203,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   }
   // Each seal begins a log, however short the last one is. So a limit for the
   // bytes of the logs does not limit their number.
-  Add(&sealing, [oldest_allowed](const FamilyMemtable& active) {
+  AddChanged(&sealing, [oldest_allowed](const FamilyMemtable& active) {
     return active.memtable->log_number() < oldest_allowed;
   });
   // Changes that no log has are lost in a crash, unless they are in a table. If
@@ -287,7 +212,8 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   const bool seals_unlogged = memtables_.Any([&](const FamilyMemtable& active) {
     return active.has_unlogged && HasFamily(sealing, active.family);
   });
-  if (seals_unlogged) Add(&sealing, std::mem_fn(&FamilyMemtable::has_unlogged));
+  if (seals_unlogged)
+    AddChanged(&sealing, std::mem_fn(&FamilyMemtable::has_unlogged));
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.

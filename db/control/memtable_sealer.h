@@ -6,8 +6,8 @@
 // If there is no next log, the writer creates it. Under strict_no_slowdown, a
 // writer with `no_slowdown` starts the job instead, and is refused.
 //
-// It says which memtables must be sealed together, but not when. Its callers
-// decide that, and whether to wait for room first.
+// It says which memtables must be sealed together, but not when. MemtableBudget
+// decides that, and the caller waits for room first.
 //
 // Invariants: families with changes that no log has are always sealed together.
 //   No active memtable needs more than FlushQueue::kMaxLogs logs.
@@ -38,15 +38,10 @@ class MemtableSealer {
 
   // Those with changes in their active memtables: all, or at most this one.
   Keyspaces ChangedKeyspaces(const Family* only = nullptr);
-  // Those whose memtables are full.
-  Keyspaces FullKeyspaces(bool seal_default);
-  // Adds those that must be sealed for the sake of the whole database, because
-  // they keep too many logs. `is_crowded`: all memtables together use too much
-  // memory.
-  void AddOverdue(bool is_crowded, Keyspaces* sealing);
-  // Those with the largest active memtables, as many as have an eighth of the
-  // memory of all. Empty: there are no changes.
-  Keyspaces LargestKeyspaces();
+  // Adds those with changes whose active memtables match, and sorts all by id.
+  // The caller may hold the mutex.
+  void AddChanged(Keyspaces* sealing,
+                  absl::FunctionRef<bool(const FamilyMemtable&)> matches);
   // Does a memtable, active or sealed, contain changes that are in no log?
   bool HasUnlogged();
 
@@ -74,12 +69,6 @@ class MemtableSealer {
   BackgroundJob& log_job() { return log_job_; }
 
  private:
-  // Adds those whose active memtables have changes and match, and sorts all by
-  // id.
-  void Add(Keyspaces* sealing,
-           absl::FunctionRef<bool(const FamilyMemtable&)> matches);
-  void AddKeepersOfOldestLog(Keyspaces* sealing);
-  void AddTinyKeepers(Keyspaces* sealing);
   bool MayReuseLog() const;
   absl::Status RequestLogFor(const Family* only, bool* is_missing);
   // Is the next log there? If not, the job will create it.

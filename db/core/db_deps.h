@@ -98,10 +98,7 @@ struct Executor {
   PoolExecutor* pool;  // `executor` if that is the default one, or null.
 };
 struct Versions { VersionSet& versions; };
-struct Memory {
-  MemtableMemory& memory;
-  MemtableMemory::Member& member;  // The database in `memory`.
-};
+struct Memory { MemtableMemory& memory; };
 struct Metrics { MetricsRecorder& metrics; };
 struct Events { EventQueue& events; };
 struct Space { DiskSpace& space; DiskReserve& reserve; };

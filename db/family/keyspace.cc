@@ -162,21 +162,11 @@ size_t Keyspace::active_bytes() const {
 
 bool Keyspace::active_is_empty() const { return !active_ || active_->empty(); }
 
-bool Keyspace::flush_requested() const {
-  return !active_is_empty() && active_->id() == requested_id_;
-}
-
 uint64_t Keyspace::OldestLogAfter(SequenceNumber flushed) const {
   for (auto it = sealed_.rbegin(); it != sealed_.rend(); ++it) {
     if (it->last_sequence > flushed) return it->memtable->log_number();
   }
   return active_is_empty() ? kNoLog : active_->log_number();
-}
-
-size_t Keyspace::sealed_bytes() const {
-  size_t bytes = 0;
-  for (const Sealed& sealed : sealed_) bytes += sealed.memtable->memory_bytes();
-  return bytes;
 }
 
 std::vector<Ref<const Memtable>> Keyspace::Memtables() const {
@@ -195,12 +185,6 @@ bool Keyspace::IsFlushedThrough(SequenceNumber sequence) const {
 bool Keyspace::MaySeal() const {
   return static_cast<int>(sealed_.size()) + 1 <
          *current_options_.max_write_buffer_number;
-}
-
-bool Keyspace::HasRoomFor(size_t bytes) const {
-  return bytes + sealed_bytes() <=
-         write_buffer_size() *
-             static_cast<size_t>(*current_options().max_write_buffer_number);
 }
 
 void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,

@@ -135,20 +135,12 @@ class Keyspace {
   bool active_is_full() const LISSOM_DB_LOCKED {
     return !active_is_empty() && active_bytes() >= write_buffer_size();
   }
-  // Asks the owner to flush the active memtable soon, though it is not full.
-  // This has no effect if another one is active than that with this id.
-  void RequestFlush(uint64_t memtable_id) LISSOM_DB_LOCKED {
-    requested_id_ = memtable_id;
-  }
-  // Was a flush of the active memtable requested?
-  bool flush_requested() const LISSOM_DB_LOCKED;
   // Newest first. Memtables are flushed oldest first, so the last one is next.
   const std::vector<Sealed>& sealed() const LISSOM_DB_LOCKED { return sealed_; }
   // All changes in the active memtable are newer than this sequence.
   SequenceNumber sealed_sequence() const LISSOM_DB_LOCKED {
     return sealed_sequence_;
   }
-  size_t sealed_bytes() const LISSOM_DB_LOCKED;
   // The oldest log that has changes of these memtables, except for those that
   // were sealed at `flushed` or before.
   static constexpr uint64_t kNoLog = std::numeric_limits<uint64_t>::max();
@@ -161,9 +153,6 @@ class Keyspace {
   // Are there fewer than max_write_buffer_number memtables, so that the active
   // one may be sealed?
   bool MaySeal() const LISSOM_DB_LOCKED;
-  // Does a batch of `bytes`, which is larger than a memtable should be, fit
-  // beside the sealed memtables?
-  bool HasRoomFor(size_t bytes) const LISSOM_DB_LOCKED;
 
   // Seals the active memtable. `next` follows it, or null. The other arguments
   // are as in Sealed; `last_sequence` is the last one that was used. If this
@@ -209,8 +198,6 @@ class Keyspace {
   Ref<const Memtable> active_ ABSL_GUARDED_BY(db_mutex);
   std::vector<Sealed> sealed_ ABSL_GUARDED_BY(db_mutex);  // Newest first.
   SequenceNumber sealed_sequence_ ABSL_GUARDED_BY(db_mutex) = 0;
-  // The id of the memtable that should be flushed soon.
-  std::optional<uint64_t> requested_id_ ABSL_GUARDED_BY(db_mutex);
   ColumnFamilyOptions current_options_ ABSL_GUARDED_BY(db_mutex);
   std::vector<CompressionStep> steps_ ABSL_GUARDED_BY(db_mutex);  // To come.
   std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.

@@ -376,7 +376,7 @@ class Ingestion {
   // Installs the tables, or seals memtables that are in the way.
   absl::Status Lead(bool holds_writes) {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    LISSOM_RETURN_IF_ERROR(backpressure_.MakeRoom(/*seal=*/false, {}));
+    LISSOM_RETURN_IF_ERROR(backpressure_.MakeRoom({}));
     for (const Target& target : targets_) {
       if (target.part->family->leaving.load()) return DroppedFamilyError();
       if (rules_.check_overlaps == nullptr) continue;

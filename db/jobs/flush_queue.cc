@@ -18,22 +18,6 @@ void FlushQueue::ForEachWithMemtables(
   }
 }
 
-void FlushQueue::RequestFlush(Keyspace& keyspace, uint64_t memtable_id) {
-  requested_.insert(keyspace.family());
-  keyspace.RequestFlush(memtable_id);
-}
-
-Keyspaces FlushQueue::Requested() {
-  Keyspaces requested;
-  std::erase_if(requested_, [&](uint32_t family) LISSOM_DB_LOCKED {
-    Keyspace* const keyspace = families_.KeyspaceOf(family);
-    if (keyspace == nullptr || !keyspace->flush_requested()) return true;
-    requested.push_back(keyspace);
-    return false;
-  });
-  return requested;
-}
-
 void FlushQueue::NoteSeal(const Keyspaces& sealing, const LogBegin& next_log) {
   Seal seal = {.next_log = next_log, .families = {}};
   seal.families.reserve(sealing.size());

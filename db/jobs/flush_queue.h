@@ -52,11 +52,6 @@ class FlushQueue {
   void ForEachWithMemtables(absl::FunctionRef<void(Keyspace&)> visit) const
       LISSOM_DB_LOCKED;
 
-  // As in Keyspace, and Requested returns it from now on.
-  void RequestFlush(Keyspace& keyspace, uint64_t memtable_id) LISSOM_DB_LOCKED;
-  // Those for whose active memtables a flush was requested.
-  Keyspaces Requested() LISSOM_DB_LOCKED;
-
   // The active memtables of these families are about to be sealed.
   void NoteSeal(const Keyspaces& sealing,
                 const LogBegin& next_log) LISSOM_DB_LOCKED;
@@ -98,7 +93,6 @@ class FlushQueue {
   FamilyRegistry& families_;
   // The families with memtables, without the default one.
   std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(db_mutex);
-  std::set<uint32_t> requested_ ABSL_GUARDED_BY(db_mutex);
   std::vector<Seal> seals_ ABSL_GUARDED_BY(db_mutex);  // Oldest first.
   // The logs that may be needed, oldest first. Never empty.
   std::vector<LogBegin> logs_ ABSL_GUARDED_BY(db_mutex);

@@ -19,13 +19,12 @@ struct FamilyMemtable;
 
 class WriteOwner {
  public:
-  // Makes room for more writes. It may wait, and may give the write path a new
-  // memtable and WAL. An error fails only the leader's own write. If `seal` is
-  // true, the memtable of the default column family must be sealed. Otherwise
-  // NeedRoom was called, the batch is large, or the WALs are full. If only the
-  // column families of `request` lack room, it returns SentBackError() instead
-  // of waiting.
-  virtual absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+  // Makes room for `request`, because a memtable or the WALs are full, the
+  // batch is large, or NeedRoom was called. It may wait, and may give the write
+  // path a new memtable and WAL. An error fails only the leader's own write. If
+  // only the column families of `request` lack room, it returns SentBackError()
+  // instead of waiting.
+  virtual absl::Status MakeRoom(const WaitLimit& wait_limit,
                                 const WriteRequest& request) = 0;
   // The memtable of the default column family has grown by an eighth, or the
   // others by some KiB together. Call NeedRoom to have some of them sealed.

@@ -254,15 +254,8 @@ absl::Status WritePath::RunIfWritable(absl::FunctionRef<absl::Status()> action,
 }
 
 bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
-  const auto if_writable = [&] {
-    return latched().ok() ? action() : latched();
-  };
-  return queue_.TryRunExclusive(if_writable, [this] {
-    seal_wanted_.store(true, std::memory_order_relaxed);
-    // Release, pairs with the acquire in Admit, which holds no lock. A leader
-    // that took only the second flag would not come back for the first.
-    need_room_.store(true, std::memory_order_release);
-  });
+  return queue_.TryRunExclusive(
+      [&] { return latched().ok() ? action() : latched(); });
 }
 
 bool WritePath::logs_are_full() const {
@@ -273,20 +266,14 @@ bool WritePath::logs_are_full() const {
 
 absl::Status WritePath::Admit(const WriteRequest& request) {
   memtables_.ReportGrowth();  // First, because the owner may call NeedRoom.
-  // Acquire, pairs with the release in TryRunExclusive: seal_wanted_ is seen.
-  const bool asked = need_room_.exchange(false, std::memory_order_acquire);
-  const bool wanted = seal_wanted_.exchange(false, std::memory_order_relaxed);
-  // `seal` is for the default column family. If the logs are full and other
-  // families have memtables, the owner chooses a family.
-  const bool seal = memtables_.IsFullFor(request) ||
-                    (memtables_.families().empty() && logs_are_full()) ||
-                    (wanted && !memtable()->empty());
+  const bool asked = need_room_.exchange(false, std::memory_order_relaxed);
   WaitLimit wait_limit = request.wait_limit;
   if (memtables_.IsLarge(request)) {
     wait_limit.large_bytes = request.memtable_bytes();
   }
-  if (asked || seal || wait_limit.large_bytes != 0 || logs_are_full()) {
-    absl::Status status = deps_.owner.MakeRoom(seal, wait_limit, request);
+  if (asked || memtables_.IsFullFor(request) || wait_limit.large_bytes != 0 ||
+      logs_are_full()) {
+    absl::Status status = deps_.owner.MakeRoom(wait_limit, request);
     // The next leader may be allowed to wait longer, so it has to try again.
     if (absl::IsUnavailable(status) || absl::IsDeadlineExceeded(status)) {
       NeedRoom();

@@ -85,7 +85,7 @@ class WritePath final : private GroupCommitter {
   absl::Status RunIfWritable(absl::FunctionRef<absl::Status()> action,
                              const WaitLimit& wait_limit = {});
   // As RunIfWritable if no writer is in the queue. Otherwise it returns false
-  // at once, and the next leader seals the memtable.
+  // at once.
   bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);
 
   // The functions from here to CloseLogs are for the leader: for MakeRoom, or
@@ -236,7 +236,6 @@ class WritePath final : private GroupCommitter {
   alignas(64) std::atomic<SequenceNumber> visible_;
   // Relaxed: only a hint, because MakeRoom checks the state itself.
   std::atomic<bool> need_room_{false};
-  std::atomic<bool> seal_wanted_{false};  // Set together with need_room_.
   // True if a part of a failed group is in the memtable. Relaxed: only the
   // leader relies on it, and the same leader or one before it has set it. For
   // other threads it is a hint.

@@ -107,15 +107,11 @@ absl::Status WriteQueue::RunExclusive(absl::FunctionRef<absl::Status()> action,
   return LeadExclusive(writer, action);
 }
 
-bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action,
-                                 absl::FunctionRef<void()> if_busy) {
+bool WriteQueue::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
   Writer writer(no_request_, /*is_exclusive=*/true);
   MutexLock lock(mu_);
   CloseGate();
-  if (front_ != nullptr) {
-    if_busy();
-    return false;
-  }
+  if (front_ != nullptr) return false;
   Join(writer);
   LeadExclusive(writer, action).IgnoreError();  // `action` knows its status.
   return true;

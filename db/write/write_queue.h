@@ -100,10 +100,8 @@ class WriteQueue {
   // not run.
   absl::Status RunExclusive(absl::FunctionRef<absl::Status()> action,
                             const WaitLimit& wait_limit);
-  // Does the same if no writer is in the queue. Otherwise it calls `if_busy`,
-  // before any of them can leave, and returns false.
-  bool TryRunExclusive(absl::FunctionRef<absl::Status()> action,
-                       absl::FunctionRef<void()> if_busy);
+  // Does the same if no writer is in the queue. Otherwise it returns false.
+  bool TryRunExclusive(absl::FunctionRef<absl::Status()> action);
   // Has a leader call GroupCommitter::MarkSync, unless writes are refused. If
   // the queue is empty, this thread does it now. Otherwise the writer that
   // empties the queue does it, so this call never waits for other writers.

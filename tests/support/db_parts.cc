@@ -100,7 +100,7 @@ DbParts::DbParts(const Options& given)
 DbDeps DbParts::SharedDeps() {
   return DbDeps({*this}, {options}, {opened.path, opened.lock, *opened.source},
                 {*executor, nullptr}, {versions},
-                {*writes->memtable()->memory(), *this}, {metrics}, {events},
+                {*writes->memtable()->memory()}, {metrics}, {events},
                 {space, reserve}, {logs}, {*writes}, {*snapshots},
                 {state, state.mu()}, {families}, {locks}, {}, {cleaner},
                 {output}, {compactions}, {flushes}, {sealer});

@@ -57,7 +57,7 @@ class EventRecorder final : public EventListener {
   std::vector<ResumedEvent> resumes;
 };
 
-struct DbParts final : DbOwner, MemtableMemory::Member {
+struct DbParts final : DbOwner {
   // Memtables have 64 KiB, and there are at most three. Level 0 is compacted
   // from two tables on, slows writes down from three, and stops them at four.
   static Options SmallOptions();
@@ -89,8 +89,8 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
     // Put calls it before the write, and again if the write is sent back.
     std::function<absl::Status(const WriteBatch&, const WriteRequest&)> admit =
         [](const WriteBatch&, const WriteRequest&) { return absl::OkStatus(); };
-    std::function<absl::Status(bool, const WaitLimit&, const WriteRequest&)>
-        make_room = [](bool, const WaitLimit&, const WriteRequest&) {
+    std::function<absl::Status(const WaitLimit&, const WriteRequest&)>
+        make_room = [](const WaitLimit&, const WriteRequest&) {
           return absl::OkStatus();
         };
     std::function<void(const absl::Status&)> on_latched =
@@ -139,9 +139,9 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
   OpenedDb Open(Options given);
   DbDeps SharedDeps();
 
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
+  absl::Status MakeRoom(const WaitLimit& wait_limit,
                         const WriteRequest& request) override {
-    return hooks.make_room(seal, wait_limit, request);
+    return hooks.make_room(wait_limit, request);
   }
   void OnGrowth() override {}
   FamilyMemtable BeginMemtable(uint32_t family) override {
@@ -162,7 +162,6 @@ struct DbParts final : DbOwner, MemtableMemory::Member {
     }
     hooks.on_latched(cause);
   }
-  void FlushSoon() override {}
   bool WritesWaitForSpace() override { return false; }
   void OnShape() override { hooks.on_shape(); }
   void OnSealed() override { hooks.on_sealed(); }

@@ -151,23 +151,5 @@ TEST(Backpressure, FlushesBeforeItRefusesAPutForLackOfSpace) {
   }
 }
 
-TEST(Backpressure, SealsTheLargestOfFamiliesThatUseHalfTheMemory) {
-  Controlled test;
-  DbParts& db = test.db;
-  const Family& small = db.CreateFamily("small");
-  const Family& large = db.CreateFamily("large");
-  for (int i = 0; i < 50; ++i) {
-    const std::string key = std::to_string(i);
-    ASSERT_OK(db.Put(key, std::string(500, 'v')));
-    ASSERT_OK(db.Put(key, std::string(500, 'v'), &small));
-    ASSERT_OK(db.Put(key, std::string(900, 'v'), &large));
-  }
-  ASSERT_EQ(db.SealedMemtables(&large), 0u) << "none is full";
-  test.budget.NoteGrowth();
-  ASSERT_OK(db.Put("next", "1"));
-  EXPECT_EQ(db.SealedMemtables(&large), 1u);
-  EXPECT_EQ(db.SealedMemtables(&small) + db.SealedMemtables(), 0u);
-}
-
 }  // namespace
 }  // namespace lissom::backpressure_test

@@ -21,13 +21,13 @@ struct Controlled {
       DiskAllowance::PendingPut pending;
       return backpressure.Admit(db.write_options, request, &pending);
     };
-    db.hooks.make_room = [this](bool seal, const WaitLimit& wait_limit,
+    db.hooks.make_room = [this](const WaitLimit& wait_limit,
                                 const WriteRequest& request) {
-      return backpressure.MakeRoom(seal, wait_limit, &request);
+      return backpressure.MakeRoom(wait_limit, &request);
     };
     db.hooks.on_shape = [this]() LISSOM_DB_LOCKED { backpressure.NoteShape(); };
     db.hooks.on_sealed = [this]() LISSOM_DB_LOCKED {
-      budget.UpdatePressure();
+      budget.NoteSealed();
       backpressure.slowdown().NoteFlushes();
     };
   }

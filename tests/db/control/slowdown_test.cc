@@ -176,8 +176,7 @@ TEST_F(SlowdownTest, OnlyAWriteIsSentBack) {
   const Family& other = db.CreateFamily("other");
   AddTables(12);
   for (int i = 0; i < 3; ++i) ASSERT_OK(Put(1024 * kKiB, &other));
-  EXPECT_OK(db.writes->RunExclusive(
-      [&] { return backpressure.MakeRoom(/*seal=*/false, {}); }));
+  EXPECT_OK(db.writes->RunExclusive([&] { return backpressure.MakeRoom({}); }));
 }
 
 TEST_F(SlowdownTest, TheSecondHalfOfTheLastMemtableFillsSlowly) {

@@ -162,17 +162,6 @@ TEST_F(KeyspaceTest, OnlySoManyMemtablesMayExist) {
   EXPECT_TRUE(may_seal());
 }
 
-TEST_F(KeyspaceTest, ALargeBatchMustFitBesideTheSealedMemtables) {
-  Put("a", std::string(10'000, 'x'));
-  Seal();
-  const size_t limit = 3 * (size_t{64} << 10);
-  MutexLock lock(mu_);
-  const size_t sealed = keyspace_.sealed_bytes();
-  EXPECT_GT(sealed, 10'000u);
-  EXPECT_TRUE(keyspace_.HasRoomFor(limit - sealed));
-  EXPECT_FALSE(keyspace_.HasRoomFor(limit - sealed + 1));
-}
-
 TEST_F(KeyspaceTest, ARestartLeavesOneEmptyMemtable) {
   Put("a", "1");
   Seal();

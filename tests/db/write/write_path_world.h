@@ -120,10 +120,11 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
     made_room_ = 0;
   }
 
-  absl::Status MakeRoom(bool seal, const WaitLimit& wait_limit,
-                        const WriteRequest& /*request*/) override {
+  absl::Status MakeRoom(const WaitLimit& wait_limit,
+                        const WriteRequest& request) override {
     ++made_room_;
-    asked_to_seal_ = seal;
+    asked_to_seal_ =
+        path_->memtables().IsFullFor(request) || path_->logs_are_full();
     last_wait_limit_ = wait_limit;
     return make_room_ ? make_room_() : absl::OkStatus();
   }

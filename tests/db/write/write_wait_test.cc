@@ -687,7 +687,7 @@ TEST_F(WriteWaitTest, TheLeaderThatReportsGrowthMakesRoomIfItIsToldTo) {
   EXPECT_EQ(made_room_, 1);
 }
 
-TEST_F(WriteWaitTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
+TEST_F(WriteWaitTest, ATaskLeadsOnlyIfNoWriterIsInTheQueue) {
   ASSERT_OK(Write(Puts({"a"})));
   int runs = 0;
   const auto run = [&] {
@@ -702,11 +702,6 @@ TEST_F(WriteWaitTest, ATaskSealsAnIdleMemtableOrHasTheNextWriterDoIt) {
   }));
   EXPECT_EQ(runs, 1);
   EXPECT_EQ(made_room_, 0);
-  ASSERT_OK(Write(Puts({"b"})));
-  EXPECT_EQ(made_room_, 1);
-  EXPECT_TRUE(asked_to_seal_);
-  ASSERT_OK(Write(Puts({"c"})));
-  EXPECT_EQ(made_room_, 1);
 }
 
 TEST_F(WriteWaitTest, LongLogsEndAMemtableEarly) {
