@@ -1,6 +1,7 @@
 #include "db/db_impl.h"
 
 #include <functional>
+#include <iterator>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -115,10 +116,6 @@ DbImpl::~DbImpl() {
   // The default executor waits here for our tasks, before the members that they
   // use are destroyed.
   parts_.options.executor.reset();
-  // Handles of column families may outlive this object.
-  Quietly([this] {
-    for (const auto& family : families_.InUse()) family->Release();
-  });
 }
 
 void DbImpl::Start() {
@@ -185,7 +182,7 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
 
 std::vector<std::shared_ptr<Family>> DbImpl::OtherFamilies() {
   MutexLock lock(state_.mu());
-  return {families_.others().begin(), families_.others().end()};
+  return {std::next(families_.all().begin()), families_.all().end()};
 }
 
 std::shared_ptr<Family> DbImpl::FindFamily(std::string_view name) {

@@ -24,8 +24,7 @@ VersionEdit::Family DescriptionOf(const Family& family) {
 
 void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
   for (FamilyParts& parts : existing) {
-    FamilyRegistry::Change change =
-        deps_.families.Adding(MakeFamily(std::move(parts)));
+    FamilyRegistry::Change change = Adding(std::move(parts));
     {
       MutexLock lock(deps_.mu);
       deps_.families.Apply(std::move(change));
@@ -35,26 +34,18 @@ void FamilyManager::AddExisting(std::vector<FamilyParts> existing) {
   SetWriteLimits();
 }
 
-std::shared_ptr<Family> FamilyManager::MakeFamily(FamilyParts parts) {
-  std::shared_ptr<Family> family =
+FamilyRegistry::Change FamilyManager::Adding(FamilyParts parts) {
+  const std::shared_ptr<Family> family =
       deps_.owner.NewFamily(parts.source->family, std::move(parts.name));
   family->options = std::move(parts.options);
   family->operator_is_named.store(parts.has_operands);
   ReaderDeps reads =
       deps_.owner.ReadsOf(std::move(parts.source), family->options);
   reads.iterator_count = &deps_.families.other_iterators();
-  family->Own(std::make_unique<Keyspace>(
-      KeyspaceDeps{.options = family->options,
-                   .versions = deps_.versions,
-                   .mu = deps_.mu,
-                   .reads = std::move(reads),
-                   .before_new_view =
-                       [this, id = family->id] {
-                         deps_.mu.AssertHeld();
-                         deps_.families.NoteReplacedView(id);
-                       }},
-      nullptr));
-  return family;
+  return deps_.families.Adding(family, {.options = family->options,
+                                        .versions = deps_.versions,
+                                        .mu = deps_.mu,
+                                        .reads = std::move(reads)});
 }
 
 // If there are several families, one of them may keep its changes in memory,
@@ -67,7 +58,7 @@ void FamilyManager::SetWriteLimits() {
   const size_t share = CurrentMemtableShare(deps_.options);
   deps_.space.set_memtable_share(share);
   deps_.writes.set_max_wal_bytes(
-      limit == 0 && !deps_.families.others().empty() ? 2 * share : limit);
+      limit == 0 && deps_.families.all().size() > 1 ? 2 * share : limit);
 }
 
 absl::StatusOr<ColumnFamily> FamilyManager::Create(
@@ -78,10 +69,8 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
   std::shared_ptr<Family> family;
   LISSOM_RETURN_IF_ERROR(deps_.owner.LeadWithoutPins([&]() -> absl::Status {
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-    if (name == kDefaultFamilyName ||
-        deps_.families.FindByName(name) != nullptr) {
+    if (deps_.families.FindByName(name) != nullptr)
       return FamilyExistsError(name);
-    }
     const uint32_t last = deps_.versions.last_family();
     if (last == UINT32_MAX) {
       return absl::ResourceExhaustedError("no column family ids are left");
@@ -89,16 +78,17 @@ absl::StatusOr<ColumnFamily> FamilyManager::Create(
     // Before `sized` is moved.
     std::shared_ptr<const TableSource> source = SourceForFamily(
         deps_.source, last + 1, std::string(name), KeyOrder(sized.comparator));
-    family = MakeFamily({.name = std::string(name),
-                         .options = std::move(sized),
-                         .source = source});
+    FamilyRegistry::Change change = Adding({.name = std::string(name),
+                                            .options = std::move(sized),
+                                            .source = source});
+    family = change.added.back();
     deps_.versions.AddFamily(std::move(source));
     VersionEdit edit;
     edit.needs = kColumnFamilies;
     edit.families.push_back(DescriptionOf(*family));
     edit.families.back().settings =
         SettingsForManifest(family->id, family->options, deps_.options);
-    return InstallFamilies(edit, deps_.families.Adding(family));
+    return InstallFamilies(edit, std::move(change));
   }));
   // The family exists, so nothing may fail any more.
   Quietly([&] {

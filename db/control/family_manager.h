@@ -64,7 +64,7 @@ class FamilyManager {
   void SetWriteLimits();
 
  private:
-  std::shared_ptr<Family> MakeFamily(FamilyParts parts);
+  FamilyRegistry::Change Adding(FamilyParts parts);
   absl::Status DropAsLeader(Family& family);
   absl::Status InstallFamilies(VersionEdit& edit,
                                FamilyRegistry::Change change);

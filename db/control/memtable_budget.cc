@@ -22,10 +22,10 @@ void MemtableBudget::NoteGrowth() {
   // Of so many memtables only a small part is sealed at a time, and each byte
   // that they may keep makes their tables larger.
   constexpr size_t kManyMemtables = 16;
-  const bool are_many = active_.families().size() >= kManyMemtables;
+  const bool are_many = active_.all().size() > kManyMemtables;
   const size_t share = CurrentMemtableShare(deps_.options);
   size_t part = are_many ? share / 4 * 3 : share / 2;
-  if (deps_.families.others().empty()) part = kNoLimit;
+  if (deps_.families.all().size() == 1) part = kNoLimit;
   MutexLock lock(deps_.mu);
   const size_t bytes = ActiveBytes();
   bool is_crowded = deps_.memory.Grown(*this, bytes) || bytes > part;
@@ -37,7 +37,7 @@ void MemtableBudget::NoteGrowth() {
   // An empty memtable uses memory, too. If there are so many of them that they
   // use most of it, sealing one frees little and makes a tiny table. So their
   // content must be as large as they were when they were empty.
-  const size_t min_bytes = 2 * active_.empty_family_bytes();
+  const size_t min_bytes = 2 * active_.empty_bytes();
   if (is_crowded && bytes >= min_bytes) {
     seal_largest_ = true;
     deps_.writes.NeedRoom();
@@ -109,10 +109,10 @@ void MemtableBudget::AddKeepersOfWals(Keyspaces* due) {
   uint64_t oldest = UINT64_MAX;
   size_t cost_of_others = 0;  // Of flushing all that are not due, in bytes.
   constexpr size_t kCostOfSync = size_t{256} << 10;
-  active_.ForEach([&](const FamilyMemtable& active) {
+  for (const FamilyMemtable& active : active_.changed()) {
     oldest = std::min(oldest, active.memtable->log_number());
     cost_of_others += kCostOfSync + active.memtable->memory_bytes();
-  });
+  }
   // Those that need only the current WAL do not keep older ones.
   if (due->empty() ||
       (deps_.writes.logs_over_limit() && oldest != deps_.writes.log_number())) {
@@ -222,7 +222,7 @@ void MemtableBudget::SealRequested(bool more) {
 
 size_t MemtableBudget::ActiveBytes() const {
   return deps_.families.default_keyspace().active_bytes() +
-         active_.family_bytes();
+         active_.other_bytes();
 }
 
 size_t MemtableBudget::CountActiveBytes() const {
@@ -244,7 +244,7 @@ bool MemtableBudget::ExceedsEqualShare() const {
 // use more than half of the share, or more than the active ones leave. No other
 // may be sealed until a flush has ended.
 bool MemtableBudget::FlushesHoldTheirPart(size_t active_bytes) const {
-  if (deps_.families.others().empty() || queue_.empty()) return false;
+  if (deps_.families.all().size() == 1 || queue_.empty()) return false;
   const size_t sealed_bytes = queue_.sealed_bytes();
   return sealed_bytes > CurrentMemtableShare(deps_.options) / 2 ||
          sealed_bytes + active_bytes > max_bytes_;

@@ -42,10 +42,10 @@ MemtableSealer::MemtableSealer(const MemtableSealerDeps& deps)
 void MemtableSealer::AddChanged(
     Keyspaces* sealing,
     absl::FunctionRef<bool(const FamilyMemtable&)> matches) {
-  memtables_.ForEach([&](const FamilyMemtable& active) {
+  for (const FamilyMemtable& active : memtables_.changed()) {
     if (matches(active))
       sealing->push_back(deps_.families.KeyspaceOf(active.family));
-  });
+  }
   SortById(sealing);
 }
 
@@ -62,7 +62,8 @@ Keyspaces MemtableSealer::ChangedKeyspaces(const Family* only) {
 // that are kept for it.
 bool MemtableSealer::MayReuseLog() const {
   return deps_.writes.logs().is_empty() && deps_.options.keep_wal_bytes == 0 &&
-         !memtables_.Any(std::not_fn(&FamilyMemtable::has_unlogged));
+         std::ranges::all_of(memtables_.changed(),
+                             &FamilyMemtable::has_unlogged);
 }
 
 void MemtableSealer::NoteGrowth() {
@@ -74,7 +75,8 @@ void MemtableSealer::NoteGrowth() {
                std::max(active.write_buffer_size / 2, kMinBytes);
   };
   const uint64_t log = deps_.writes.log_number();
-  if (followed_log_ == log || !memtables_.Any(is_half_full) || MayReuseLog())
+  if (followed_log_ == log ||
+      std::ranges::none_of(memtables_.changed(), is_half_full) || MayReuseLog())
     return;
   MutexLock lock(deps_.mu);
   if (IsCreatingLog()) return;  // It must not create a second.
@@ -143,7 +145,8 @@ bool MemtableSealer::RequestNextLog() {
 
 bool MemtableSealer::HasUnlogged() {
   MutexLock lock(deps_.mu);
-  return memtables_.Any(std::mem_fn(&FamilyMemtable::has_unlogged)) ||
+  return std::ranges::any_of(memtables_.changed(),
+                             &FamilyMemtable::has_unlogged) ||
          deps_.families.AnyKeyspace(
              [](const Keyspace& keyspace) LISSOM_DB_LOCKED {
                return std::ranges::any_of(keyspace.sealed(),
@@ -180,9 +183,10 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
                                               const WaitLimit& wait_limit) {
   // A seal without changes would take no other memtable with it.
   SortById(&sealing);
-  const bool has_changes = memtables_.Any([&](const FamilyMemtable& active) {
-    return HasFamily(sealing, active.family);
-  });
+  const bool has_changes = std::ranges::any_of(
+      memtables_.changed(), [&](const FamilyMemtable& active) {
+        return HasFamily(sealing, active.family);
+      });
   const bool reuses_log = has_changes && MayReuseLog();
   if (!reuses_log && wait_limit.no_slowdown &&
       deps_.options.strict_no_slowdown && !RequestNextLog()) {
@@ -209,15 +213,16 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   // Changes that no log has are lost in a crash, unless they are in a table. If
   // a batch made such changes in several families, either all or none of them
   // may be lost. So their memtables are sealed, flushed and installed together.
-  const bool seals_unlogged = memtables_.Any([&](const FamilyMemtable& active) {
-    return active.has_unlogged && HasFamily(sealing, active.family);
-  });
+  const bool seals_unlogged = std::ranges::any_of(
+      memtables_.changed(), [&](const FamilyMemtable& active) {
+        return active.has_unlogged && HasFamily(sealing, active.family);
+      });
   if (seals_unlogged)
     AddChanged(&sealing, std::mem_fn(&FamilyMemtable::has_unlogged));
   // The sequence of a seal says which memtables were sealed together, and which
   // logs they need. So no two seals may have the same one, even if nothing was
   // written between them.
-  const bool only_switches = sealing.empty() && !ChangedKeyspaces().empty();
+  const bool only_switches = sealing.empty() && !memtables_.changed().empty();
   if (!only_switches) {
     if (deps_.writes.last_sequence() == last_seal_) deps_.writes.TakeSequence();
     last_seal_ = deps_.writes.last_sequence();
@@ -246,26 +251,22 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
   const SequenceNumber last = deps_.writes.last_sequence();
   const uint64_t number =
       log == nullptr ? deps_.writes.log_number() : log->header().number;
-  const bool seals_default = HasFamily(sealing, 0);
-  Ref<Memtable> fresh = seals_default
-                            ? deps_.writes.memtable()->Successor(number)
-                            : deps_.writes.memtable();
+  // Only the default family gets its next memtable before it needs one.
+  Ref<Memtable> fresh = memtables_.memtable();
+  if (HasFamily(sealing, 0)) fresh = fresh->Successor(number);
   LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
   {
     MutexLock lock(deps_.mu);
     // First, so that the queue has every sealed memtable after an exception.
     if (!only_switches)
       queue.NoteSeal(sealing, {.number = number, .after = last});
-    if (seals_default) {
-      deps_.families.default_keyspace().Seal(last, memtables_.has_unlogged(),
-                                             number, fresh);
-    } else if (fresh->empty()) {
-      fresh->set_log_number(number);  // It needs no earlier log.
-    }
-    for (const auto& active : memtables_.families()) {
+    // An empty memtable needs no older WAL.
+    if (fresh->empty()) fresh->set_log_number(number);
+    for (const FamilyMemtable& active : memtables_.all()) {
       if (!HasFamily(sealing, active.family)) continue;
       deps_.families.KeyspaceOf(active.family)
-          ->Seal(last, active.has_unlogged, number, nullptr);
+          ->Seal(last, active.has_unlogged, number,
+                 active.family == 0 ? fresh : nullptr);
     }
     if (log != nullptr) queue.NoteLog({.number = number, .after = last});
     deps_.owner.OnSealed();

@@ -122,9 +122,7 @@ absl::Status Submitter::WriteAndRelease(const WriteOptions& options,
 // Zero if there is no such family; CheckFamilies refuses its changes.
 absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
   const EpochGuard guard;
-  const Family* const family = id == 0
-                                   ? &deps_.families.default_family()
-                                   : deps_.families.current().Find(id).get();
+  const Family* const family = deps_.families.current().Find(id);
   return family == nullptr ? absl::ZeroDuration()
                            : family->keyspace().options().expire_after;
 }

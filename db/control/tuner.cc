@@ -172,7 +172,8 @@ Options Tuner::GetOptions() {
   ReadLimits(options);
   static_cast<ColumnFamilyOptions&>(options) =
       deps_.families.default_keyspace().current_options();
-  for (const std::shared_ptr<Family>& family : deps_.families.others()) {
+  for (const std::shared_ptr<Family>& family : deps_.families.all()) {
+    if (family->id == 0) continue;
     options.column_families.emplace(family->name,
                                     family->keyspace().current_options());
   }
@@ -213,7 +214,7 @@ void Tuner::Save(When when) {
       deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
     }
     if (deps_.state.closing() && when != When::kAtClose) return;
-    if (when == When::kSoon && deps_.families.others().size() > kFewFamilies) {
+    if (when == When::kSoon && deps_.families.all().size() - 1 > kFewFamilies) {
       SetTimer();
     } else {
       copies = std::exchange(is_copy_stale_, false);

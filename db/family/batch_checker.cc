@@ -33,8 +33,7 @@ absl::Status BatchChecker::CheckFamilies(const WriteBatch& batch,
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
     if (!more) return absl::OkStatus();
     if (family == nullptr || entry.family != family->id) {
-      family = entry.family == 0 ? &families_.default_family()
-                                 : families.Find(entry.family).get();
+      family = families.Find(entry.family);
       if (family == nullptr ||
           family->leaving.load(std::memory_order_acquire)) {
         return WithDetail(absl::FailedPreconditionError(absl::StrCat(
@@ -105,8 +104,7 @@ absl::StatusOr<size_t> BatchChecker::CheckRanges(const WriteBatch& batch) {
               "DeleteRange: the keys of all ranges in a batch exceed 256 MiB "
               "in total");
         }
-        const Family* const family =
-            id == 0 ? &families_.default_family() : families.Find(id).get();
+        const Family* const family = families.Find(id);
         // CheckFamilies refuses changes of a family that does not exist.
         if (family == nullptr ||
             family->keyspace().order().CompareUser(keys.begin, keys.end) <= 0) {

@@ -42,7 +42,8 @@ struct FamilyParts {
   bool has_operands = false;  // The manifest names its merge operator.
 };
 
-class Family final : public FamilyAccess::Core {
+class Family final : public FamilyAccess::Core,
+                     public std::enable_shared_from_this<Family> {
  public:
   explicit Family(OpenMark::Users users) : mark_(users) {}
 
@@ -50,26 +51,21 @@ class Family final : public FamilyAccess::Core {
   // Requires: the database is writable.
   Keyspace& keyspace() const { return *keyspace_; }
 
-  // Sets what belongs to the family. The first two functions are for the
-  // default family, whose parts are members of the database.
+  // Sets what belongs to the family. The first function is for the default
+  // family of a read-only database, whose Reader is a member of the database.
   void Borrow(Reader* reader) { reader_ = reader; }
-  void Borrow(Keyspace* keyspace) {
-    keyspace_ = keyspace;
-    reader_ = &keyspace->reader();
-  }
   void Own(std::unique_ptr<Reader> reader) {
     own_reader_ = std::move(reader);
     reader_ = own_reader_.get();
   }
   void Own(std::unique_ptr<Keyspace> keyspace) {
-    own_keyspace_ = std::move(keyspace);
-    Borrow(own_keyspace_.get());
+    keyspace_ = std::move(keyspace);
+    reader_ = &keyspace_->reader();
   }
   void Release() {
     reader_ = nullptr;
-    keyspace_ = nullptr;
     own_reader_.reset();
-    own_keyspace_.reset();
+    keyspace_.reset();
   }
 
   // Of the Keyspace, unless this is the default family.
@@ -88,9 +84,8 @@ class Family final : public FamilyAccess::Core {
 
   const OpenMark mark_;  // For DbCore::Share.
   Reader* reader_ = nullptr;
-  Keyspace* keyspace_ = nullptr;
   std::unique_ptr<Reader> own_reader_;
-  std::unique_ptr<Keyspace> own_keyspace_;
+  std::unique_ptr<Keyspace> keyspace_;
 };
 
 }  // namespace lissom

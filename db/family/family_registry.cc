@@ -5,26 +5,27 @@
 #include "absl/time/time.h"
 
 namespace lissom {
-namespace {
-
-bool HasExpireAfter(const Keyspace& keyspace) {
-  return keyspace.options().expire_after != absl::ZeroDuration();
-}
-
-}  // namespace
 
 FamilyRegistry::FamilyRegistry(std::shared_ptr<Family> default_family,
                                KeyspaceDeps deps, Ref<const Memtable> memtable)
-    : mu_(deps.mu),
-      default_family_(std::move(default_family)),
-      default_keyspace_(std::move(deps), std::move(memtable)),
-      may_expire_(HasExpireAfter(default_keyspace_)) {
-  default_family_->Borrow(&default_keyspace_);
+    : mu_(deps.mu), default_family_(*default_family) {
   by_id_.Publish(MakeRef<FamilySet>());
+  Change change =
+      Adding(std::move(default_family), std::move(deps), std::move(memtable));
+  MutexLock lock(mu_);
+  Apply(std::move(change));
 }
 
-const std::shared_ptr<Family>& FamilyRegistry::FindShared(uint32_t id) const {
-  return id == 0 ? default_family_ : by_id_.owner()->Find(id);
+FamilyRegistry::~FamilyRegistry() {
+  for (const auto& family : all_) family->Release();
+  for (const auto& [id, dropped] : dropped_) {
+    if (const auto family = dropped.lock()) family->Release();
+  }
+}
+
+std::shared_ptr<Family> FamilyRegistry::FindShared(uint32_t id) const {
+  Family* const found = Find(id);
+  return found == nullptr ? nullptr : found->shared_from_this();
 }
 
 std::shared_ptr<Family> FamilyRegistry::FindByName(
@@ -43,11 +44,19 @@ void FamilyRegistry::PublishViews() const {
               LISSOM_DB_LOCKED { family->keyspace().PublishView(); });
 }
 
-FamilyRegistry::Change FamilyRegistry::Adding(
-    std::shared_ptr<Family> family) const {
+FamilyRegistry::Change FamilyRegistry::Adding(std::shared_ptr<Family> family,
+                                              KeyspaceDeps deps,
+                                              Ref<const Memtable> memtable) {
+  deps.before_new_view = [this, id = family->id] {
+    mu_.AssertHeld();
+    unreclaimed_[id] = ++replaced_views_;
+  };
   Change change{.next = by_id_.owner()->With(family->id, family)};
   change.added.push_back(std::move(family));
   change.added_names.emplace(change.added.back()->name, change.added.begin());
+  // Last, so that no Keyspace is left behind after an exception.
+  change.added.back()->Own(
+      std::make_unique<Keyspace>(std::move(deps), std::move(memtable)));
   return change;
 }
 
@@ -57,18 +66,19 @@ FamilyRegistry::Change FamilyRegistry::Dropping(const Family& family) const {
 
 void FamilyRegistry::Apply(Change change) {
   if (change.dropped == nullptr &&
-      HasExpireAfter(change.added.back()->keyspace())) {
+      change.added.back()->keyspace().options().expire_after !=
+          absl::ZeroDuration()) {
     may_expire_.store(true, std::memory_order_relaxed);
   }
   by_id_.Publish(std::move(change.next));
   if (change.dropped != nullptr) {
     const auto named = by_name_.extract(change.dropped->name);
-    others_.erase(named.mapped());
+    all_.erase(named.mapped());
     return;
   }
   // Close may have begun meanwhile, and does not know the new family.
   if (closed()) change.added.back()->reader().Close();
-  others_.splice(others_.end(), change.added);
+  all_.splice(all_.end(), change.added);
   by_name_.merge(change.added_names);
 }
 
@@ -79,10 +89,6 @@ void FamilyRegistry::NoteDropped(const std::shared_ptr<Family>& family) {
     max_dropped_ = 2 * dropped_.size();
   }
   dropped_[family->id] = family;
-}
-
-void FamilyRegistry::NoteReplacedView(uint32_t family) {
-  unreclaimed_[family] = ++replaced_views_;
 }
 
 FamilySet::Families FamilyRegistry::InUse(const std::set<uint32_t>& ids) const {
@@ -100,7 +106,6 @@ FamilySet::Families FamilyRegistry::InUse(const std::set<uint32_t>& ids) const {
 
 void FamilyRegistry::Reclaim() {
   by_id_.Reclaim();
-  default_keyspace_.reader().Reclaim();
   // The families stay in unreclaimed_ meanwhile. So another caller does not
   // return before their Views are freed, and an exception loses none.
   std::set<uint32_t> ids;
@@ -130,16 +135,6 @@ void FamilyRegistry::CloseReaders() {
   for (const auto& [id, dropped] : dropped_) {
     if (const auto family = dropped.lock()) family->reader().Close();
   }
-}
-
-FamilySet::Families FamilyRegistry::InUse() const {
-  FamilySet::Families families;
-  MutexLock lock(mu_);
-  ForEach([&](const auto& family) { families.push_back(family); });
-  for (const auto& [id, dropped] : dropped_) {
-    if (auto family = dropped.lock()) families.push_back(std::move(family));
-  }
-  return families;
 }
 
 }  // namespace lissom

@@ -1,17 +1,16 @@
-// FamilyRegistry has the column families of a writable database: the default
-// one, the others, and dropped ones that iterators or handles may still use.
-//
-// The Keyspace of the default family is a member, so that its reads and writes
-// take the shortest way. The others are in an immutable FamilySet, which
-// writers read without a lock. Finding, adding or dropping one family does not
-// visit the others.
+// FamilyRegistry has the column families of a writable database, and dropped
+// ones that iterators or handles may still use. Writers find a family without a
+// lock, in an immutable FamilySet. Finding, adding or dropping one family does
+// not visit the others.
 //
 // Threads: only the leader of the writes changes the families, and holds the
-//   database's mutex meanwhile. So the leader may use others() at any time, and
+//   database's mutex meanwhile. So the leader may use all() at any time, and
 //   other threads while they hold the mutex.
+// Owns: the Keyspaces, even those of families whose handles outlive it.
 #ifndef LISSOM_DB_FAMILY_FAMILY_REGISTRY_H_
 #define LISSOM_DB_FAMILY_FAMILY_REGISTRY_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -46,15 +45,16 @@ class FamilyRegistry {
     const Family* dropped = nullptr;
   };
 
-  // Makes the Keyspace of `default_family`, whose active memtable is
-  // `memtable`.
+  // Adds `default_family`. The other arguments are those of its Keyspace.
   FamilyRegistry(std::shared_ptr<Family> default_family, KeyspaceDeps deps,
                  Ref<const Memtable> memtable);
+  ~FamilyRegistry();
 
-  Family& default_family() const { return *default_family_; }
-  Keyspace& default_keyspace() { return default_keyspace_; }
+  // The family with the id 0, which is never dropped. Thread-safe.
+  Family& default_family() const { return default_family_; }
+  Keyspace& default_keyspace() const { return default_family_.keyspace(); }
   // Was CloseReaders called, or is this the copy in a forked child?
-  bool closed() { return default_keyspace_.reader().closed(); }
+  bool closed() const { return default_family_.reader().closed(); }
 
   // Has any family had expire_after since the database was opened?
   // Thread-safe. Relaxed: it is set before the family is published.
@@ -62,27 +62,26 @@ class FamilyRegistry {
     return may_expire_.load(std::memory_order_relaxed);
   }
 
-  // The other families. Requires: the caller is inside an EpochGuard.
+  // Requires: the caller is inside an EpochGuard.
   const FamilySet& current() const { return *by_id_.current(); }
-  // The same in the order of their ids. Requires, like the functions up to
+  // The families in the order of their ids. Requires, like the functions up to
   // Dropping: the caller is the leader, or holds the mutex.
-  const List& others() const { return others_; }
+  const List& all() const { return all_; }
   // Null: there is no such family.
-  const std::shared_ptr<Family>& FindShared(uint32_t id) const;
-  Family* Find(uint32_t id) const { return FindShared(id).get(); }
+  Family* Find(uint32_t id) const { return by_id_.owner()->Find(id); }
+  std::shared_ptr<Family> FindShared(uint32_t id) const;
   Keyspace* KeyspaceOf(uint32_t id) const;
-  // Does not find the default family.
   std::shared_ptr<Family> FindByName(std::string_view name) const;
-  // Both change nothing yet. An added family has the largest id, and a new
-  // name.
-  Change Adding(std::shared_ptr<Family> family) const;
+  // Both change nothing in the registry yet. An added family has the largest
+  // id and a new name, and gets its Keyspace here.
+  Change Adding(std::shared_ptr<Family> family, KeyspaceDeps deps,
+                Ref<const Memtable> memtable = nullptr);
   Change Dropping(const Family& family) const;
 
   // Calls visit(family) for each family, the default one first.
   template <typename Visit>
   void ForEach(Visit visit) const LISSOM_DB_LOCKED {
-    visit(default_family_);
-    for (const auto& family : others()) {
+    for (const auto& family : all_) {
       LISSOM_SYNC_POINT("FamilyRegistry:Visit");  // Tests count the visits.
       visit(family);
     }
@@ -90,10 +89,10 @@ class FamilyRegistry {
   // Does any(keyspace) return true for a family?
   template <typename Predicate>
   bool AnyKeyspace(Predicate any) const LISSOM_DB_LOCKED {
-    bool found = false;
-    ForEach([&](const std::shared_ptr<Family>& family)
-                LISSOM_DB_LOCKED { found = found || any(family->keyspace()); });
-    return found;
+    return std::ranges::any_of(all_, [&](const auto& family) LISSOM_DB_LOCKED {
+      LISSOM_SYNC_POINT("FamilyRegistry:Visit");
+      return any(family->keyspace());
+    });
   }
   // Makes reads of all families see the current version.
   void PublishViews() const LISSOM_DB_LOCKED;
@@ -102,8 +101,6 @@ class FamilyRegistry {
   void Apply(Change change) LISSOM_DB_LOCKED;
   // Call this before Apply leaves `family` out.
   void NoteDropped(const std::shared_ptr<Family>& family) LISSOM_DB_LOCKED;
-  // For KeyspaceDeps::before_new_view of the families but the default one.
-  void NoteReplacedView(uint32_t family) LISSOM_DB_LOCKED;
   // Those with these ids, including dropped ones that are still used.
   FamilySet::Families InUse(const std::set<uint32_t>& ids) const
       LISSOM_DB_LOCKED;
@@ -113,25 +110,22 @@ class FamilyRegistry {
   // For ReaderDeps::iterator_count of the families but the default one.
   SpreadCount& other_iterators() { return other_iterators_; }
 
-  // All families, and dropped ones that are still used.
-  FamilySet::Families InUse() const LISSOM_DB_UNLOCKED;
   // Frees the replaced FamilySets and Views that no thread reads any more.
   void Reclaim() LISSOM_DB_UNLOCKED;
 
  private:
   DbMutex& mu_;
-  const std::shared_ptr<Family> default_family_;
-  Keyspace default_keyspace_;
-  std::atomic<bool> may_expire_;
+  Family& default_family_;
+  std::atomic<bool> may_expire_{false};
   // The same families three times. The names are those in the families.
   Published<FamilySet> by_id_;
-  List others_;
+  List all_;
   ByName by_name_;
   std::map<uint32_t, std::weak_ptr<Family>> dropped_ ABSL_GUARDED_BY(db_mutex);
   // At this size the families that are gone are removed from dropped_.
   size_t max_dropped_ ABSL_GUARDED_BY(db_mutex) = 0;
-  // The families that have replaced Views, each with the number of its last
-  // call of NoteReplacedView.
+  // The families that have replaced Views, each with the count of all
+  // replacements up to its last one.
   std::map<uint32_t, uint64_t> unreclaimed_ ABSL_GUARDED_BY(db_mutex);
   uint64_t replaced_views_ ABSL_GUARDED_BY(db_mutex) = 0;
   SpreadCount other_iterators_;

@@ -1,6 +1,5 @@
-// FamilySet has the column families of an open database by their ids, except
-// for the default one. When a family is created or dropped, another FamilySet
-// replaces it. Immutable.
+// FamilySet has the column families of an open database by their ids. When a
+// family is created or dropped, another FamilySet replaces it. Immutable.
 //
 // It is a tree with one level for each hexadecimal digit of an id, the lowest
 // digit first. So the next FamilySet needs at most nine new nodes, however many
@@ -22,18 +21,16 @@ class FamilySet final : public RefCounted {
  public:
   using Families = std::vector<std::shared_ptr<Family>>;
 
-  // Null: there is no such family. The result lives as long as this object.
-  const std::shared_ptr<Family>& Find(uint32_t id) const {
+  // Null: there is no such family. The family lives as long as this object.
+  Family* Find(uint32_t id) const {
     const FamilySet* node = this;
-    for (; id != 0; id /= kChildren) {
+    for (; id != 0 && node != nullptr; id /= kChildren) {
       node = node->children_[id % kChildren].get();
-      if (node == nullptr) return family_;  // That of the root is null.
     }
-    return node->family_;
+    return node == nullptr ? nullptr : node->family_.get();
   }
 
-  // Returns a set in which `family` has this id, which is not 0. Null: no
-  // family has it.
+  // Returns a set in which `family` has this id. Null: no family has it.
   Ref<const FamilySet> With(uint32_t id, std::shared_ptr<Family> family) const;
 
  private:

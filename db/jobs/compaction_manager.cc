@@ -80,7 +80,7 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
 
 uint64_t CompactionManager::MemtableBytes() {
   return deps_.families.default_keyspace().active_bytes() +
-         deps_.writes.memtables().family_bytes() +
+         deps_.writes.memtables().other_bytes() +
          deps_.flushes.queue().sealed_bytes();
 }
 

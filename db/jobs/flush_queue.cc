@@ -11,7 +11,6 @@ void FlushQueue::NoteMemtable(uint32_t family) {
 
 void FlushQueue::ForEachWithMemtables(
     absl::FunctionRef<void(Keyspace&)> visit) const {
-  visit(families_.default_keyspace());
   for (const uint32_t family : with_memtables_) {
     Keyspace* const keyspace = families_.KeyspaceOf(family);
     if (keyspace != nullptr) visit(*keyspace);

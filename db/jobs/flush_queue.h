@@ -91,8 +91,7 @@ class FlushQueue {
 
  private:
   FamilyRegistry& families_;
-  // The families with memtables, without the default one.
-  std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(db_mutex);
+  std::set<uint32_t> with_memtables_ ABSL_GUARDED_BY(db_mutex) = {0};
   std::vector<Seal> seals_ ABSL_GUARDED_BY(db_mutex);  // Oldest first.
   // The logs that may be needed, oldest first. Never empty.
   std::vector<LogBegin> logs_ ABSL_GUARDED_BY(db_mutex);

@@ -5,18 +5,11 @@
 
 #include "db/batch/batch_format.h"
 #include "util/check.h"
+#include "util/excess.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 namespace {
-
-// A batch may fill a memtable to one and a half times `write_buffer_size`. A
-// larger batch gets a memtable of its own.
-size_t MostFilled(size_t write_buffer_size) {
-  return write_buffer_size > SIZE_MAX / 2
-             ? SIZE_MAX
-             : write_buffer_size + write_buffer_size / 2;
-}
 
 // Returns the next size to report of a memtable that has `bytes`: after an
 // eighth more, but at least `least_step` and at most half of a huge page.
@@ -35,54 +28,60 @@ ActiveMemtables::ActiveMemtables(WriteOwner& owner,
                                  size_t write_buffer_size)
     : owner_(owner),
       need_room_(need_room),
-      default_{.memtable = std::move(memtable),
-               .write_buffer_size = write_buffer_size},
-      most_filled_(MostFilled(write_buffer_size)) {}
+      all_{{.memtable = memtable, .write_buffer_size = write_buffer_size}},
+      default_(std::move(memtable)),
+      max_overfill_(write_buffer_size / 2) {}
 
 [[gnu::cold]] void ActiveMemtables::Restart(Ref<Memtable> memtable) {
+  while (all_.size() > 1) Forget(all_.back().family);
   SwitchTo(std::move(memtable));
-  families_.clear();
-  set_family_bytes(0);
-  empty_family_bytes_ = next_family_growth_ = 0;
 }
 
 [[gnu::cold]] void ActiveMemtables::SwitchTo(Ref<Memtable> memtable) {
-  if (memtable.get() == default_.memtable.get()) return;
-  default_.memtable->CountMemory();
-  default_.memtable = std::move(memtable);
-  default_.has_unlogged = false;
-  default_.next_growth = 0;
+  if (memtable.get() == default_.get()) return;
+  default_->CountMemory();
+  all_.front().memtable = memtable;
+  all_.front().has_unlogged = false;
+  default_ = std::move(memtable);
+  next_growth_ = 0;
 }
 
 void ActiveMemtables::set_write_buffer_size(size_t bytes) {
-  if (bytes == default_.write_buffer_size) return;
-  default_.write_buffer_size = bytes;
-  most_filled_ = MostFilled(bytes);
-  default_.next_growth = 0;
+  if (std::exchange(all_.front().write_buffer_size, bytes) == bytes) return;
+  max_overfill_ = bytes / 2;
+  next_growth_ = 0;
 }
 
 void ActiveMemtables::ReportGrowth() {
-  if (default_.memtable->memory_bytes() < default_.next_growth) return;
-  const size_t bytes = default_.memtable->CountMemory();
-  default_.next_growth =
-      std::min(default_.write_buffer_size, GrowthAfter(bytes, kMinStep));
+  if (default_->memory_bytes() < next_growth_) return;
+  next_growth_ = std::min(all_.front().write_buffer_size,
+                          GrowthAfter(default_->CountMemory(), kMinStep));
   owner_.OnGrowth();
+}
+
+bool ActiveMemtables::IsFullFor(const WriteRequest& request) const {
+  const size_t room =
+      Excess(all_.front().write_buffer_size, default_->memory_bytes());
+  return room == 0 ||
+         (Excess(request.memtable_bytes(), max_overfill_) > room &&
+          request.changes_only_default_family() && !default_->empty());
+}
+
+bool ActiveMemtables::IsLarge(const WriteRequest& request) const {
+  return Excess(request.memtable_bytes(), max_overfill_) >
+         all_.front().write_buffer_size;
 }
 
 absl::Status ActiveMemtables::Insert(const WriteRequest& request,
                                      SequenceNumber first) {
   const bool only_default = request.changes_only_default_family();
   if (only_default && !request.releases_batch && request.large_value.empty())
-    return InsertBatch(request.batch, first, *default_.memtable);
+    return InsertBatch(request.batch, first, *default_);
   changed_families_.clear();
   const auto memtable_of = [&](uint32_t family) -> Memtable* {
-    if (family == 0) {
-      default_.has_unlogged = default_.has_unlogged || request.disable_wal;
-      return default_.memtable.get();
-    }
     FamilyMemtable* const to = MemtableOfFamily(family);
     if (to == nullptr) return nullptr;
-    if (std::exchange(to->last_batch, first) != first) {
+    if (family != 0 && std::exchange(to->last_batch, first) != first) {
       changed_families_.push_back(family);
     }
     to->has_unlogged = to->has_unlogged || request.disable_wal;
@@ -97,68 +96,59 @@ absl::Status ActiveMemtables::Insert(const WriteRequest& request,
   } else {
     InsertLargePut(request.batch, request.large_value, first, memtable_of);
   }
-  if (!only_default) NoteFamilyGrowth();
+  if (!only_default) CountChanged();
   return absl::OkStatus();
 }
 
 // There may be thousands of families, so this looks only at those that the
 // batch has changed.
-void ActiveMemtables::NoteFamilyGrowth() {
+void ActiveMemtables::CountChanged() {
   for (const uint32_t family : changed_families_) {
     FamilyMemtable& changed = *PlaceOf(family);
     const size_t before =
         std::exchange(changed.bytes, changed.memtable->memory_bytes());
-    set_family_bytes(family_bytes() + changed.bytes - before);
+    set_other_bytes(other_bytes() + changed.bytes - before);
     if (changed.bytes >= changed.next_growth) {
       changed.next_growth =
           GrowthAfter(changed.memtable->CountMemory(), kMinFamilyStep);
     }
     if (changed.is_full()) need_room_.store(true, std::memory_order_relaxed);
   }
-  if (family_bytes() < next_family_growth_) return;
-  next_family_growth_ =
-      family_bytes() + std::max(family_bytes() / 32, kMinFamilyStep);
+  if (other_bytes() < next_report_) return;
+  next_report_ = other_bytes() + std::max(other_bytes() / 32, kMinFamilyStep);
   owner_.OnGrowth();
 }
 
 // Returns where the memtable of the family is, or where it would be.
 std::vector<FamilyMemtable>::iterator ActiveMemtables::PlaceOf(
     uint32_t family) {
-  return std::lower_bound(families_.begin(), families_.end(), family,
-                          [](const FamilyMemtable& active, uint32_t wanted) {
-                            return active.family < wanted;
-                          });
+  return std::ranges::lower_bound(all_, family, {}, &FamilyMemtable::family);
 }
 
 // Null: there is no such family.
 FamilyMemtable* ActiveMemtables::MemtableOfFamily(uint32_t family) {
   const auto found = PlaceOf(family);
-  if (found != families_.end() && found->family == family) {
-    return &*found;
-  }
+  if (found != all_.end() && found->family == family) return &*found;
   // Reads see the new memtable at once. So nothing may throw after that.
-  const size_t count = families_.size() + 1;
-  if (count > families_.capacity()) {
-    families_.reserve(2 * count);
-  }
-  changed_families_.reserve(families_.capacity());
+  if (all_.size() == all_.capacity()) all_.reserve(2 * all_.size());
+  changed_families_.reserve(all_.capacity());
   FamilyMemtable begun = owner_.BeginMemtable(family);
   LISSOM_DCHECK(begun.memtable);
   if (!begun.memtable) return nullptr;
   begun.empty_bytes = begun.bytes = begun.memtable->memory_bytes();
-  set_family_bytes(family_bytes() + begun.bytes);
-  empty_family_bytes_ += begun.empty_bytes;
-  return &*families_.insert(PlaceOf(family), std::move(begun));
+  set_other_bytes(other_bytes() + begun.bytes);
+  empty_bytes_ += begun.empty_bytes;
+  return &*all_.insert(PlaceOf(family), std::move(begun));
 }
 
 void ActiveMemtables::Forget(uint32_t family) {
   const auto found = PlaceOf(family);
-  if (found == families_.end() || found->family != family) return;
+  if (family == 0 || found == all_.end() || found->family != family) return;
   found->memtable->CountMemory();
-  set_family_bytes(family_bytes() - found->bytes);
-  empty_family_bytes_ -= found->empty_bytes;
-  next_family_growth_ = 0;
-  families_.erase(found);
+  set_other_bytes(other_bytes() - found->bytes);
+  empty_bytes_ -= found->empty_bytes;
+  next_report_ = 0;
+  all_.erase(found);
 }
 
 }  // namespace lissom

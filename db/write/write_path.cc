@@ -261,7 +261,7 @@ bool WritePath::TryRunExclusive(absl::FunctionRef<absl::Status()> action) {
 bool WritePath::logs_are_full() const {
   return logs_over_limit() &&
          logs_.current().size() >= max_wal_bytes_ / kMinLogShare &&
-         memtables_.has_changes();
+         !memtables_.changed().empty();
 }
 
 absl::Status WritePath::Admit(const WriteRequest& request) {

@@ -106,10 +106,7 @@ DbDeps DbParts::SharedDeps() {
                 {output}, {compactions}, {flushes}, {sealer});
 }
 
-DbParts::~DbParts() {
-  events.Close();
-  for (const auto& family : families.InUse()) family->Release();
-}
+DbParts::~DbParts() { events.Close(); }
 
 absl::Status DbParts::Put(std::string_view key, std::string_view value,
                           const Family* family) {
@@ -117,7 +114,7 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
   if (family == nullptr) {
     batch.Put(key, value);
   } else {
-    for (const std::shared_ptr<Family>& other : families.others()) {
+    for (const std::shared_ptr<Family>& other : families.all()) {
       if (other.get() != family) continue;
       batch.Put(FamilyAccess::HandleOf(other), key, value);
     }
@@ -147,7 +144,7 @@ std::string DbParts::Get(std::string_view key, const Family* family) {
 
 Family& DbParts::CreateFamily(std::string_view name) {
   MustSucceed(family_manager.Create(options, name).status());
-  return *families.others().back();
+  return *families.all().back();
 }
 
 absl::Status DbParts::Seal(const Family* only) {

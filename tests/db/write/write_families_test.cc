@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <span>
 #include <string>
 #include <thread>
 #include <utility>
@@ -51,10 +52,14 @@ class WriteFamiliesTest : public WritePathTest {
     batch.Put(FamilyHandle(family), key, "v");
     return batch;
   }
+  // The memtables of all families but the default one.
+  std::span<const FamilyMemtable> Others() const {
+    return std::span(path_->memtables().all()).subspan(1);
+  }
   // The entries in the memtable of each family but the default one.
   std::vector<uint64_t> Entries() const {
     std::vector<uint64_t> entries;
-    for (const auto& active : path_->memtables().families()) {
+    for (const auto& active : Others()) {
       entries.push_back(active.memtable->entries());
     }
     return entries;
@@ -95,19 +100,19 @@ TEST_F(WriteFamiliesTest, KnowsWhichMemtablesHaveChangesWithoutALog) {
   WriteRequest request = Checked(batch);
   request.disable_wal = true;
   ASSERT_OK(Write(request));
-  ASSERT_EQ(path_->memtables().families().size(), 2u);
-  EXPECT_FALSE(path_->memtables().families()[0].has_unlogged);
-  EXPECT_TRUE(path_->memtables().families()[1].has_unlogged);
-  EXPECT_FALSE(path_->memtables().has_unlogged());
+  ASSERT_EQ(Others().size(), 2u);
+  EXPECT_FALSE(Others()[0].has_unlogged);
+  EXPECT_TRUE(Others()[1].has_unlogged);
+  EXPECT_FALSE(path_->memtables().all()[0].has_unlogged);
 
   WriteBatch both = PutIn(5, "b");
   both.Put("b", "v");
   ASSERT_OK(WriteChecked(both));
-  EXPECT_FALSE(path_->memtables().has_unlogged());
+  EXPECT_FALSE(path_->memtables().all()[0].has_unlogged);
   request = Checked(both);
   request.disable_wal = true;
   ASSERT_OK(Write(request));
-  EXPECT_TRUE(path_->memtables().has_unlogged());
+  EXPECT_TRUE(path_->memtables().all()[0].has_unlogged);
 }
 
 TEST_F(WriteFamiliesTest, TellsWhenAMemtableHasGrown) {
@@ -133,7 +138,7 @@ TEST_F(WriteFamiliesTest, AFullMemtableNeedsRoomBeforeTheNextWrite) {
 TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
   const auto sum = [this] {
     size_t bytes = 0;
-    for (const FamilyMemtable& active : path_->memtables().families()) {
+    for (const FamilyMemtable& active : Others()) {
       bytes += active.memtable->memory_bytes();
     }
     return bytes;
@@ -145,18 +150,18 @@ TEST_F(WriteFamiliesTest, KnowsWhatTheMemtablesUseTogether) {
     batch.Put(FamilyHandle(4), "a", "v");
     batch.Delete(FamilyHandle(family), "b");
     ASSERT_OK(WriteChecked(batch));
-    EXPECT_EQ(path_->memtables().family_bytes(), sum());
-    EXPECT_GT(path_->memtables().family_bytes(),
-              path_->memtables().empty_family_bytes());
+    EXPECT_EQ(path_->memtables().other_bytes(), sum());
+    EXPECT_GT(path_->memtables().other_bytes(),
+              path_->memtables().empty_bytes());
   }
   for (const uint32_t family : {4u, 9u, 3u}) {
     path_->memtables().Forget(family);
-    EXPECT_EQ(path_->memtables().family_bytes(), sum());
+    EXPECT_EQ(path_->memtables().other_bytes(), sum());
   }
-  EXPECT_EQ(path_->memtables().families().size(), 1u);
+  EXPECT_EQ(Others().size(), 1u);
   path_->memtables().Forget(5);
-  EXPECT_EQ(path_->memtables().family_bytes(), 0u);
-  EXPECT_EQ(path_->memtables().empty_family_bytes(), 0u);
+  EXPECT_EQ(path_->memtables().other_bytes(), 0u);
+  EXPECT_EQ(path_->memtables().empty_bytes(), 0u);
 }
 
 TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {

@@ -407,7 +407,7 @@ TEST_F(WriteWaitTest, AnUnloggedWriteTouchesNoFile) {
   EXPECT_EQ(disk_->operation_count(), operations);
   EXPECT_EQ(visible(), 2u);
   EXPECT_EQ(path_->memtable()->entries(), 2u);
-  EXPECT_TRUE(path_->memtables().has_unlogged());
+  EXPECT_TRUE(path_->memtables().all()[0].has_unlogged);
 }
 
 TEST_F(WriteWaitTest, TheLogSkipsWhatItWasNotGiven) {
@@ -428,7 +428,7 @@ TEST_F(WriteWaitTest, ALogEndsWithWhatIsMissingBehindItsLastRecord) {
   ASSERT_OK(Write(Puts({"a"})));
   ASSERT_OK(WriteUnlogged(Puts({"b", "c"})));
   SwitchAfterEnd(8);
-  EXPECT_FALSE(path_->memtables().has_unlogged());
+  EXPECT_FALSE(path_->memtables().all()[0].has_unlogged);
   ASSERT_OK(Write(Puts({"d"})));
   EXPECT_THAT(Replayed({7, 8}), ElementsAre(Pair(1, "a"), Pair(4, "d")));
   ASSERT_OK(WriteUnlogged(Puts({"e"})));
@@ -547,7 +547,7 @@ TEST_F(RestartTest, WhatTheOldLogHadToSkipTheNewOneHasNot) {
   ASSERT_OK(WriteUnlogged(Puts({"a", "b"})));
   path_->Latch(absl::InternalError("a flush failed"));
   Restart(8);
-  EXPECT_FALSE(path_->memtables().has_unlogged());
+  EXPECT_FALSE(path_->memtables().all()[0].has_unlogged);
   ASSERT_OK(Write(Puts({"c"})));
   EXPECT_THAT(Replayed({8}, 2), ElementsAre(Pair(3, "c")));
 }
