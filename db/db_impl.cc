@@ -438,8 +438,12 @@ absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
       return flushes_.job().idle() || state_.closing();
     });
   }
-  const CompactionManager::Waiter waiter(compactions_);
   MutexLock lock(state_.mu());
+  compactions_.AddWaiter();
+  const absl::Cleanup end_wait = [this] {
+    state_.mu().AssertHeld();
+    compactions_.RemoveWaiter();
+  };
   compactions_.PokeAll();  // A compaction that failed may be due again.
   // Iterators that end later do not count, or the wait might never end.
   const uint64_t removals = cleaner_.requests();

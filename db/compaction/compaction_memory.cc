@@ -20,15 +20,6 @@ namespace {
 // They may belong to any CompactionMemory.
 constinit thread_local int requests_of_thread = 0;
 
-size_t InputRuns(const CompactionPlan& plan) {
-  return plan.start_level == 0 ? plan.inputs.size() : 1;
-}
-
-// A shortcut reads one more level.
-size_t SourcesBelow(const CompactionPlan& plan) {
-  return plan.shortcuts.empty() ? 1 : 2;
-}
-
 // The builder and the thread that helps it each have an encoder for every
 // dictionary, and may train another one. Dictionaries count themselves.
 size_t PackingBytes(const CompactionPlan& plan,
@@ -50,7 +41,7 @@ size_t PackingBytes(const CompactionPlan& plan,
 
 void FitReadahead(CompactionPlan& plan, size_t cache_bytes) {
   constexpr size_t kMinBytes = size_t{128} << 10;
-  const size_t share = cache_bytes / 8 / (InputRuns(plan) + SourcesBelow(plan));
+  const size_t share = cache_bytes / 8 / plan.runs().size();
   plan.readahead_bytes =
       std::min(plan.readahead_bytes, std::max(share, kMinBytes));
 }
@@ -61,12 +52,15 @@ size_t BufferBytes(const CompactionPlan& plan,
   // How much a table builder collects.
   constexpr uint64_t kMinOutputBytes = uint64_t{1} << 20;
   constexpr uint64_t kMaxOutputBytes = uint64_t{4} << 20;
-  const uint64_t readahead = plan.readahead_bytes;
   size_t samples =
       DictionarySampleBytes(CompressionOf(options, plan.output_level));
-  uint64_t deeper = 0;
-  for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts) {
-    deeper = std::max(deeper, TotalBytes(shortcut.tables));
+  uint64_t readahead = 0;
+  for (const auto& [level, run] : plan.runs()) {
+    readahead += std::min<uint64_t>(plan.readahead_bytes,
+                                    TotalBytes({run.begin(), run.end()}));
+  }
+  if (!plan.shortcuts.empty()) {  // They read and write one more level.
+    readahead += plan.readahead_bytes;
     samples = std::max(samples, DictionarySampleBytes(CompressionOf(
                                     options, plan.output_level + 1)));
   }
@@ -78,11 +72,8 @@ size_t BufferBytes(const CompactionPlan& plan,
                                                 CompressionQueue::kMemoryBytes)
                            : 0;
   const size_t direct = direct_io ? WritableFile::kDirectIoBufferBytes : 0;
-  return direct +
-         std::min(InputRuns(plan) * readahead, TotalBytes(plan.inputs)) +
-         std::min(readahead, TotalBytes(plan.overlapping)) +
-         std::min(readahead, deeper) +
-         std::clamp(plan.input_bytes() + deeper, kMinOutputBytes,
+  return direct + readahead +
+         std::clamp(TotalBytes(plan.tables()), kMinOutputBytes,
                     kMaxOutputBytes) +
          (options.min_blob_size == 0 ? 0
                                      : 2 * BlobWriter::kWriteBytes + direct) +

@@ -18,17 +18,6 @@ void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
 
 }  // namespace
 
-CompactionManager::Waiter::Waiter(CompactionManager& manager)
-    : manager_(manager) {
-  MutexLock lock(manager_.deps_.mu);
-  manager_.AddWaiter();
-}
-
-CompactionManager::Waiter::~Waiter() {
-  MutexLock lock(manager_.deps_.mu);
-  manager_.RemoveWaiter();
-}
-
 CompactionManager::CompactionManager(const CompactionManagerDeps& deps)
     : deps_(deps),
       max_parts_(deps_.options.max_subcompactions),

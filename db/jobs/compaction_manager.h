@@ -40,23 +40,12 @@ using CompactionManagerDeps =
 
 class CompactionManager {
  public:
-  // A call has one while it waits for the end of all compactions. Tables of the
-  // last level that reach the age of `ttl` meanwhile are rewritten afterwards.
-  // Otherwise the wait would never end if the rewrites take longer than `ttl`.
-  class Waiter {
-   public:
-    explicit Waiter(CompactionManager& manager) LISSOM_DB_UNLOCKED;
-    ~Waiter() LISSOM_DB_UNLOCKED;
-    Waiter(const Waiter&) = delete;
-    Waiter& operator=(const Waiter&) = delete;
-
-   private:
-    CompactionManager& manager_;
-  };
-
   explicit CompactionManager(const CompactionManagerDeps& deps);
 
-  // What a Waiter does, for a caller that holds the mutex.
+  // Between these calls a thread waits for the end of all compactions. Tables
+  // of the last level that reach the age of `ttl` meanwhile are rewritten
+  // afterwards. Otherwise the wait would never end if the rewrites take longer
+  // than `ttl`.
   void AddWaiter() LISSOM_DB_LOCKED { ++waiters_; }
   void RemoveWaiter() LISSOM_DB_LOCKED {
     if (--waiters_ == 0) rewrites_until_ = absl::InfiniteFuture();

@@ -64,41 +64,13 @@ CompactionEvent EventOf(const CompactionPlan& plan, uint64_t job,
                         .family = family.name,
                         .family_id = family.id};
   event.inputs_at_output_level =
-      plan.overlapping.size() - plan.passed +
+      plan.overlapping.size() +
       (plan.stays_in_level() ? plan.inputs.size() : 0);
   for (const auto& table : plan.tables())
     event.inputs.push_back(table->meta().number);
   for (const CompactionPlan::Shortcut& shortcut : plan.shortcuts)
     event.read_bytes += TotalBytes(shortcut.tables);
   return event;
-}
-
-void CountStep(const CompactionPlan& step, const CompactionResult& result,
-               absl::Duration time, MetricsRecorder& metrics) {
-  if (step.moves())
-    return metrics.AddMove(step.output_level, step.inputs.size());
-  if (step.removes()) {
-    metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
-                    ? Counter::kExpiredTablesRemoved
-                    : Counter::kHiddenTablesRemoved,
-                step.inputs.size());
-    return;
-  }
-  const OutputCounts& counts = result.counts;
-  metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
-  metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
-  metrics.Add(Counter::kEntriesExpired, counts.expired);
-  metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
-  metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
-  metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
-  metrics.AddCompaction(
-      {.output_level = step.output_level,
-       .read_bytes = result.read_bytes,
-       .written_bytes = counts.bytes_written,
-       .entries_in = counts.entries_in,
-       .entries_out = counts.entries_out,
-       .entries_dropped = counts.entries_in - counts.entries_out,
-       .time = time});
 }
 
 }  // namespace
@@ -393,7 +365,30 @@ class CompactionManager::Run {
     event_.entries_in += counts.entries_in;
     event_.entries_out += counts.entries_out;
     event_.time += time;
-    CountStep(step, result, time, deps_.metrics);
+    MetricsRecorder& metrics = deps_.metrics;
+    if (step.moves())
+      return metrics.AddMove(step.output_level, step.inputs.size());
+    if (step.removes()) {
+      metrics.Add(step.reason == CompactionPlan::Reason::kExpiry
+                      ? Counter::kExpiredTablesRemoved
+                      : Counter::kHiddenTablesRemoved,
+                  step.inputs.size());
+      return;
+    }
+    metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
+    metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
+    metrics.Add(Counter::kEntriesExpired, counts.expired);
+    metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
+    metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
+    metrics.Add(Counter::kValuesNotFiltered, counts.not_filtered);
+    metrics.AddCompaction(
+        {.output_level = step.output_level,
+         .read_bytes = result.read_bytes,
+         .written_bytes = counts.bytes_written,
+         .entries_in = counts.entries_in,
+         .entries_out = counts.entries_out,
+         .entries_dropped = counts.entries_in - counts.entries_out,
+         .time = time});
     Quietly([&] {
       if (counts.not_filtered == 0) return;
       deps_.options.info_log->Log(
@@ -404,7 +399,7 @@ class CompactionManager::Run {
                        " values, because a snapshot still sees them"));
     });
     for (const VersionEdit::NewTable& added : outputs)
-      if (!step.moves()) deps_.output.TellOfTable(added, event_.job, *family_);
+      deps_.output.TellOfTable(added, event_.job, *family_);
   }
 
   void Finish(const absl::Status& status) {

@@ -27,25 +27,6 @@ DbState::Editing::~Editing() {
   state_.cv_.SignalAll();
 }
 
-DbState::ManifestClaim::ManifestClaim(DbState& state) : state_(state) {
-  MutexLock lock(state_.mu_);
-  obstacle_ = state_.editing();
-  if (obstacle_.has_value()) return;
-  before_ = std::exchange(state_.claimer_, std::this_thread::get_id());
-}
-
-DbState::ManifestClaim::~ManifestClaim() {
-  if (obstacle_.has_value()) return;
-  MutexLock lock(state_.mu_);
-  state_.claimer_ = before_;
-  state_.cv_.SignalAll();
-}
-
-std::optional<StallCause> DbState::editing() const {
-  if (edits_ended_ == edits_begun_) return std::nullopt;
-  return edit_cause_;
-}
-
 bool DbState::AwaitEdits(absl::Duration deadline) {
   const auto have_ended = [this, begun = edits_begun_] {
     mu_.AssertHeld();
@@ -108,13 +89,13 @@ bool DbState::CallLater(absl::Duration delay, Executor::Priority priority,
 
 absl::Status WaitForManifest(DbState& state, WritePath& writes,
                              const WaitLimit& wait_limit) {
-  std::optional<StallCause> cause;
+  StallCause cause{};
   {
     MutexLock lock(state.mu());
-    cause = state.editing();
+    if (state.edits_ended_ == state.edits_begun_) return absl::OkStatus();
+    cause = state.edit_cause_;
   }
-  if (!cause.has_value()) return absl::OkStatus();
-  return writes.Stall(*cause, wait_limit, [&] {
+  return writes.Stall(cause, wait_limit, [&] {
     MutexLock lock(state.mu());
     return state.AwaitEdits(wait_limit.deadline);
   });
@@ -123,12 +104,23 @@ absl::Status WaitForManifest(DbState& state, WritePath& writes,
 absl::Status WithManifest(DbState& state, WritePath& writes,
                           const WaitLimit& wait_limit,
                           absl::FunctionRef<absl::Status()> use) {
-  std::optional<StallCause> cause;
+  StallCause cause{};
   while (true) {
     {
-      const DbState::ManifestClaim claim(state);
-      cause = claim.obstacle();
-      if (!cause.has_value()) return use();
+      MutexLock lock(state.mu());
+      cause = state.edit_cause_;
+      if (state.edits_ended_ == state.edits_begun_) {
+        // No other thread begins an Editing meanwhile. Calls may be nested.
+        const auto before =
+            std::exchange(state.claimer_, std::this_thread::get_id());
+        const absl::Cleanup end = [&] {
+          state.mu().AssertHeld();
+          state.claimer_ = before;
+          state.SignalAll();
+        };
+        MutexUnlock unlock(state.mu());
+        return use();
+      }
     }
     if (wait_limit.deadline == absl::InfiniteDuration()) break;
     LISSOM_RETURN_IF_ERROR(WaitForManifest(state, writes, wait_limit));
@@ -136,7 +128,7 @@ absl::Status WithManifest(DbState& state, WritePath& writes,
   // The edits of many jobs may overlap for a long time. So a leader without a
   // deadline queues for the lock with them, and its stall lasts until the end.
   absl::Status status;
-  LISSOM_RETURN_IF_ERROR(writes.Stall(*cause, wait_limit, [&] {
+  LISSOM_RETURN_IF_ERROR(writes.Stall(cause, wait_limit, [&] {
     {
       MutexLock lock(state.mu());
       state.AwaitEdits(wait_limit.deadline);

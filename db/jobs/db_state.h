@@ -19,7 +19,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <thread>
 #include <utility>
 
@@ -41,7 +40,7 @@ class DbState {
  public:
   // Exists while a thread writes an edit to the manifest, or is about to. A
   // leader that waits for it stalls with `cause` (WithManifest). It begins
-  // only when no other thread has a ManifestClaim. Requires: the thread does
+  // only when no other thread uses WithManifest. Requires: the thread does
   // not call Await meanwhile.
   class Editing {
    public:
@@ -52,24 +51,6 @@ class DbState {
 
    private:
     DbState& state_;
-  };
-
-  // Keeps other threads from beginning an Editing, unless there is one already.
-  // It is for the leader of the writes, and requires the same as Editing.
-  class ManifestClaim {
-   public:
-    explicit ManifestClaim(DbState& state) LISSOM_DB_UNLOCKED;
-    ~ManifestClaim();
-    ManifestClaim(const ManifestClaim&) = delete;
-    ManifestClaim& operator=(const ManifestClaim&) = delete;
-
-    // The cause of the Editing that has made the claim fail, or nullopt.
-    std::optional<StallCause> obstacle() const { return obstacle_; }
-
-   private:
-    DbState& state_;
-    std::optional<StallCause> obstacle_;
-    std::thread::id before_;  // The claims of one thread may be nested.
   };
 
   DbState(Executor& executor, Clock& clock)
@@ -90,8 +71,6 @@ class DbState {
   void SignalAll() LISSOM_DB_LOCKED { cv_.SignalAll(); }
   bool closing() const LISSOM_DB_LOCKED { return closing_; }
   void BeginClose() LISSOM_DB_LOCKED { closing_ = true; }
-  // The cause of the last Editing. nullopt: there is none at this moment.
-  std::optional<StallCause> editing() const LISSOM_DB_LOCKED;
   // Waits until as many edits have ended as have begun by now. So later ones
   // cannot make the wait endless. False: the deadline came first.
   bool AwaitEdits(absl::Duration deadline) LISSOM_DB_LOCKED;
@@ -132,6 +111,10 @@ class DbState {
                  std::function<void()> call) LISSOM_DB_LOCKED;
 
  private:
+  friend absl::Status WaitForManifest(DbState&, WritePath&, const WaitLimit&);
+  friend absl::Status WithManifest(DbState&, WritePath&, const WaitLimit&,
+                                   absl::FunctionRef<absl::Status()>);
+
   Executor& executor_;
   Clock& clock_;
   std::weak_ptr<const void> owner_;
@@ -144,7 +127,7 @@ class DbState {
   int file_work_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t edits_begun_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t edits_ended_ ABSL_GUARDED_BY(db_mutex) = 0;
-  std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // Of the ManifestClaim.
+  std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // In WithManifest.
   StallCause edit_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
 };
 
