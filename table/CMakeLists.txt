@@ -11,7 +11,7 @@ lissom_library(table
     packed/dictionary_chooser.cc packed/packed_block.cc packed/value_packer.cc
     range_delete/range_delete_stream.cc range_delete/range_delete_tree.cc
     range_delete/range_deletes.cc range_delete/range_deletes_builder.cc
-  COLD hot_blocks.cc key_prefix.cc properties.cc table_range_deletes.cc
+  COLD hot_blocks.cc key_prefix.cc properties.cc table_layout.cc table_range_deletes.cc
     block/block_dictionary.cc block/single_entry.cc block/spare_dictionary.cc
     block/table_in_cache.cc
     format/table_ends.cc frames/frame_format.cc frames/prefix_code.cc

@@ -320,6 +320,11 @@ class BlockFetcher {
   // Returns kResourceExhausted for the block at `offset`.
   absl::Status OutOfMemory(uint64_t offset) const;
 
+  // All access to the file goes through this function.
+  const RandomAccessFile& file() const {
+    LISSOM_DCHECK(!EpochGuard::IsActive());
+    return *source_.file;
+  }
   const KeyOrder& order() const { return source_.order; }
   const std::string& path() const { return source_.path; }
   uint64_t file_size() const { return source_.file_size; }
@@ -336,11 +341,6 @@ class BlockFetcher {
     return Ref<const T>(static_cast<const T*>(block.get()));
   }
 
-  // All access to the file goes through this function.
-  const RandomAccessFile& file() const {
-    LISSOM_DCHECK(!EpochGuard::IsActive());
-    return *source_.file;
-  }
   const IndexBlock* SearchPartition(const IndexBlock& top, uint32_t i) const;
   absl::Status LoadData(const IndexBlock& index, uint32_t i,
                         const TableReadOptions& options,

@@ -6,6 +6,7 @@
 #include "table/block/table_in_cache.h"
 #include "table/block_fetcher.h"
 #include "table/range_delete/range_deletes_builder.h"
+#include "table/table_layout.h"
 #include "table/table_reader.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
@@ -13,9 +14,6 @@
 
 namespace lissom {
 namespace {
-
-// The flags of the block in the tail, if it is an index.
-constexpr uint64_t kIsRangeDeleteIndex = 1;
 
 // Returns the same order, without a share in the comparator. A block may stay
 // in a shared cache after its database is gone, and must not keep an object of
@@ -62,11 +60,7 @@ absl::StatusOr<std::string> TableRangeDeletes::WriteBlocks(
 }
 
 Flaw TableRangeDeletes::Parse(std::string_view block, uint64_t offset) {
-  Decoder in(block);
-  uint64_t flags = 0;
-  if (in.ReadVarint64(&flags) && flags == kIsRangeDeleteIndex) {
-    return ParseIndex(block, offset);
-  }
+  if (Flaw flaw = ParseIndex(block, offset); flaw || is_divided()) return flaw;
   RangeDeletes set(fetcher_.order());
   if (Flaw flaw = set.Decode(block, fetcher_.sequence_shift())) return flaw;
   in_tail_ = MakeRef<const RangeDeleteBlock>(Trimmed(std::move(set)));
@@ -88,30 +82,17 @@ RangeDeletes TableRangeDeletes::Trimmed(RangeDeletes set) const {
 
 // The blocks must end at or before the offset `limit`.
 Flaw TableRangeDeletes::ParseIndex(std::string_view index, uint64_t limit) {
-  constexpr Flaw kShort = {.what = "index of range deletes is truncated"};
-  Decoder in(index);
-  uint64_t flags, offset;
-  if (!in.ReadVarint64(&flags) || !in.ReadVarint64(&offset)) return kShort;
-  do {
-    std::string_view key;
-    uint64_t size;
-    if (!in.ReadLengthPrefixed(&key) || !in.ReadVarint64(&size)) return kShort;
-    if (size > kMaxRangeDeletesSize || offset > limit ||
-        size + kBlockTrailerSize > limit - offset) {
-      return {.what = "index of range deletes has an invalid block handle"};
-    }
-    if (is_divided() && fetcher_.order().CompareUser(
-                            FirstKeyOf(handles_.size() - 1), key) >= 0) {
-      return {.what = "index of range deletes out of order"};
-    }
-    const auto stored = static_cast<uint32_t>(size);
-    handles_.push_back(
-        {.offset = offset, .stored_size = stored, .raw_size = stored});
-    keys_.append(key);
-    key_ends_.push_back(keys_.size());
-    offset += size + kBlockTrailerSize;
-  } while (!in.empty());
-  return {};
+  return ParseRangeDeleteIndex(
+      index, limit, [this](std::string_view key, const BlockHandle& block) {
+        if (is_divided() && fetcher_.order().CompareUser(
+                                FirstKeyOf(handles_.size() - 1), key) >= 0) {
+          return Flaw{.what = "index of range deletes out of order"};
+        }
+        handles_.push_back(block);
+        keys_.append(key);
+        key_ends_.push_back(keys_.size());
+        return Flaw{};
+      });
 }
 
 size_t TableRangeDeletes::memory_bytes() const {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
-#include <vector>
 
 #include "lissom/write_batch.h"
 #include "table/block/data_block.h"
@@ -12,14 +11,11 @@
 #include "table/block_fetcher.h"
 #include "table/format/table_ends.h"
 #include "table/key_prefix.h"
+#include "table/table_layout.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 namespace {
-
-uint64_t EndOf(const BlockHandle& handle) {
-  return handle.offset + handle.stored_size + kBlockTrailerSize;
-}
 
 // Unlike an assignment of a new InternalKey, this uses the memory of *to.
 void CopyKey(const InternalKeyView& key, InternalKey* to) {
@@ -75,18 +71,16 @@ class Verifier {
   }
 
   absl::Status Run(absl::FunctionRef<absl::Status()> may_go_on) {
-    const Footer& footer = table_.footer;
-    const IndexBlock& top = *index_.top;
+    LISSOM_ASSIGN_OR_RETURN(const TableLayout layout,
+                            TableLayout::Open(fetcher_.file(), fetcher_.path(),
+                                              options_.io, table_.footer.id));
+    LISSOM_RETURN_IF_ERROR(layout.ForEachBlockFrom(
+        table_.trimmed_bytes, [&](const TableBlock&) { return may_go_on(); }));
     LISSOM_RETURN_IF_ERROR(VisitDictionaries());
-    LISSOM_RETURN_IF_ERROR(VisitValueDictionaries());
-    uint64_t next_at = top.handle(0).offset;
+    const IndexBlock& top = *index_.top;
     for (uint32_t p = 0; p < top.count(); ++p) {
-      LISSOM_RETURN_IF_ERROR(ExpectAt(top.handle(p), next_at));
-      next_at = EndOf(top.handle(p));
       Ref<const IndexBlock> partition;
       LISSOM_RETURN_IF_ERROR(index_.Partition(p, options_, &partition));
-      if (p == 0 && is_trimmed() && table_.is_partial)
-        next_data_ = std::max(next_data_, partition->handle(0).offset);
       LISSOM_RETURN_IF_ERROR(VisitPartition(*partition, may_go_on));
       // Keys after the last separator of a partition belong to the next one. So
       // this separator must be the same as the one in the top index.
@@ -96,30 +90,6 @@ class Verifier {
             top.handle(p),
             "index partition does not end where the top-level index says");
       }
-    }
-    uint64_t before_partitions = next_data_;
-    for (const BlockHandle& block : table_.range_deletes.handles()) {
-      LISSOM_RETURN_IF_ERROR(ExpectAt(block, before_partitions));
-      before_partitions = EndOf(block);
-    }
-    if (before_partitions != top.handle(0).offset && !is_trimmed()) {
-      return fetcher_.Error(before_partitions,
-                            {.what = "bytes that no block covers"});
-    }
-    // The blocks after the dictionary were read and verified when the table
-    // was opened. Here only their places are checked.
-    std::vector<BlockHandle> blocks = table_.properties.TailDictionaries();
-    if (const auto& ranges = table_.properties.range_deletes)
-      blocks.push_back(*ranges);
-    for (const BlockHandle& block : blocks) {
-      LISSOM_RETURN_IF_ERROR(ExpectAt(block, next_at));
-      next_at = EndOf(block);
-    }
-    LISSOM_RETURN_IF_ERROR(ExpectAt(footer.top, next_at));
-    LISSOM_RETURN_IF_ERROR(ExpectAt(footer.properties, EndOf(footer.top)));
-    if (EndOf(footer.properties) + Footer::kSize != fetcher_.file_size()) {
-      return fetcher_.Error(EndOf(footer.properties),
-                            {.what = "bytes that no block covers"});
     }
     return is_trimmed() || table_.is_partial
                ? table_.range_deletes.FetchAll(options_).status()
@@ -136,64 +106,45 @@ class Verifier {
     return fetcher_.Error(block.offset, {.what = what});
   }
 
-  absl::Status ExpectAt(const BlockHandle& block, uint64_t offset) const {
-    if (block.offset == offset) return absl::OkStatus();
-    return Flawed(block, "block does not follow the one before it");
+  // The reader takes the spare copy of a dictionary if the other is corrupt.
+  [[gnu::cold]] absl::Status VisitDictionaries() const {
+    const TableProperties& properties = table_.properties;
+    for (const DictionaryCopies& copies : properties.value_dictionaries) {
+      LISSOM_RETURN_IF_ERROR(VisitDictionary(copies.in_tail, copies.spare));
+    }
+    if (!properties.dictionary.has_value()) return absl::OkStatus();
+    return VisitDictionary(*properties.dictionary,
+                           properties.SpareDictionary());
   }
 
-  // The reader has taken the spare dictionary if this one is damaged.
-  [[gnu::cold]] absl::Status VisitDictionaries() {
-    const TableProperties& properties = table_.properties;
-    if (!properties.dictionary.has_value()) return absl::OkStatus();
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::string used,
-        fetcher_.ReadBlock(*properties.dictionary, options_.io));
+  // Without `spare`, a copy may be embedded in the first data block.
+  [[gnu::cold]] absl::Status VisitDictionary(
+      const BlockHandle& in_tail,
+      const std::optional<BlockHandle>& spare) const {
+    LISSOM_ASSIGN_OR_RETURN(const std::string used,
+                            fetcher_.ReadBlock(in_tail, options_.io));
     if (is_trimmed()) return absl::OkStatus();
     std::optional<std::string> copy;
-    if (const std::optional<BlockHandle> spare = properties.SpareDictionary()) {
+    if (spare.has_value()) {
       LISSOM_ASSIGN_OR_RETURN(copy, fetcher_.ReadBlock(*spare, options_.io));
-      next_data_ = EndOf(*spare);
     } else {
-      // If this copy is damaged, the checksum of the first block will say so.
+      // If this copy is corrupt, the checksum of the first block will say so.
       Ref<const IndexBlock> first;
       LISSOM_RETURN_IF_ERROR(index_.Partition(0, options_, &first));
-      LISSOM_ASSIGN_OR_RETURN(copy, fetcher_.ReadSpareZstdDictionary(
-                                        EndOf(first->handle(0)), options_.io));
+      LISSOM_ASSIGN_OR_RETURN(
+          copy, fetcher_.ReadSpareZstdDictionary(EndOfBlock(first->handle(0)),
+                                                 options_.io));
     }
     if (!copy.has_value() || *copy == used) return absl::OkStatus();
-    return fetcher_.Error(0, {.what = "the two dictionaries differ"});
-  }
-
-  [[gnu::cold]] absl::Status VisitValueDictionaries() const {
-    for (const DictionaryCopies& copies :
-         table_.properties.value_dictionaries) {
-      if (std::max(copies.spare.offset, copies.in_tail.offset) >
-          fetcher_.file_size()) {
-        return Flawed(table_.footer.properties,
-                      "properties have an invalid dictionary handle");
-      }
-      LISSOM_ASSIGN_OR_RETURN(const std::string used,
-                              fetcher_.ReadBlock(copies.in_tail, options_.io));
-      if (is_trimmed()) continue;
-      LISSOM_ASSIGN_OR_RETURN(const std::string spare,
-                              fetcher_.ReadBlock(copies.spare, options_.io));
-      if (spare != used)
-        return Flawed(copies.spare, "the two dictionaries differ");
-    }
-    return absl::OkStatus();
+    return Flawed(spare.value_or(BlockHandle{}), "the two dictionaries differ");
   }
 
   absl::Status VisitPartition(const IndexBlock& partition,
                               absl::FunctionRef<absl::Status()> may_go_on) {
-    for (const DictionaryCopies& copies :
-         table_.properties.value_dictionaries) {
-      if (copies.spare.offset == next_data_) next_data_ = EndOf(copies.spare);
-    }
     for (uint32_t b = 0; b < partition.count(); ++b) {
       LISSOM_RETURN_IF_ERROR(may_go_on());
       const BlockHandle& handle = partition.handle(b);
-      LISSOM_RETURN_IF_ERROR(ExpectAt(handle, next_data_));
-      next_data_ = EndOf(handle);
+      data_end_ = EndOfBlock(handle);
       ++blocks_;
       Ref<const DataBlock> block;
       LISSOM_RETURN_IF_ERROR(
@@ -301,7 +252,7 @@ class Verifier {
         properties.raw_key_bytes == key_bytes_ &&
         properties.raw_value_bytes == value_bytes_ &&
         properties.data_blocks == blocks_ &&
-        properties.data_bytes == next_data_ && blob_uses_.IsComplete() &&
+        properties.data_bytes == data_end_ && blob_uses_.IsComplete() &&
         AreEndsOf(order_, properties.smallest, properties.largest, smallest_,
                   largest_, extent)) {
       return absl::OkStatus();
@@ -317,8 +268,7 @@ class Verifier {
   const TableReadOptions& options_;
   ReadaheadBuffer readahead_;
   DataBlockCursor cursor_;
-  // Where the next data block must begin.
-  uint64_t next_data_ = table_.trimmed_bytes;
+  uint64_t data_end_ = 0;  // Of the last data block so far.
   // The next key must come after this: the last key, or the separator after it.
   InternalKey last_;
   InternalKey smallest_;

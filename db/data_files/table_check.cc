@@ -1,16 +1,15 @@
 #include "db/data_files/table_check.h"
 
 #include <memory>
-#include <string_view>
 #include <utility>
 
 #include "table/format/format.h"
 #include "table/format/table_ends.h"
 #include "table/table_builder.h"
 #include "table/table_iterator.h"
+#include "table/table_layout.h"
 #include "table/table_reader.h"
 #include "util/check.h"
-#include "util/error.h"
 #include "util/memory/block_cache.h"
 #include "util/status_macros.h"
 
@@ -22,42 +21,6 @@ constexpr TableReadOptions kWholeTable = {
     .readahead_bytes = size_t{256} << 10,
     .io = {.kind = IoContext::Kind::kTable,
            .priority = IoContext::Priority::kCompaction}};
-
-absl::StatusOr<std::string> ReadTablePart(const RandomAccessFile& file,
-                                          const std::string& path,
-                                          uint64_t offset, size_t size) {
-  std::string scratch(size, '\0');
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::string_view bytes,
-      file.Read(offset, size, scratch.data(), kWholeTable.io));
-  if (bytes.size() != size) {
-    return CorruptionError(path, offset, "file is truncated");
-  }
-  return std::string(bytes);
-}
-
-absl::StatusOr<TableProperties> ReadProperties(const RandomAccessFile& file,
-                                               const std::string& path,
-                                               const Footer& footer,
-                                               uint64_t footer_at) {
-  const BlockHandle& handle = footer.properties;
-  const uint64_t size = uint64_t{handle.stored_size} + kBlockTrailerSize;
-  if (size > footer_at || handle.offset > footer_at - size ||
-      size > kMaxBlockSize) {
-    return CorruptionError(path, footer_at,
-                           "footer has an invalid block handle");
-  }
-  LISSOM_ASSIGN_OR_RETURN(const std::string block,
-                          ReadTablePart(file, path, handle.offset, size));
-  if (!BlockChecksumHolds(footer.id, handle.offset, block)) {
-    return CorruptionError(path, handle.offset, "block checksum mismatch");
-  }
-  TableProperties properties;
-  if (Flaw flaw = properties.Decode({block.data(), handle.stored_size})) {
-    return FlawError(path, handle.offset, flaw);
-  }
-  return properties;
-}
 
 uint64_t BytesWithTrailer(const BlockHandle& handle) {
   return handle.stored_size + kBlockTrailerSize;
@@ -107,21 +70,11 @@ absl::StatusOr<TableIdentity> ReadTableIdentity(FileSystem& file_system,
                                                 const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                           file_system.OpenForRead(path, kWholeTable.io));
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  if (size < Footer::kSize) {
-    return CorruptionError(path, 0, "too short for a table");
-  }
-  const uint64_t footer_at = size - Footer::kSize;
-  LISSOM_ASSIGN_OR_RETURN(const std::string bytes,
-                          ReadTablePart(*file, path, footer_at, Footer::kSize));
-  Footer footer;
-  if (Flaw flaw = footer.Decode(Footer::IdIn(bytes), footer_at, bytes)) {
-    return FlawError(path, footer_at, flaw);
-  }
-  LISSOM_ASSIGN_OR_RETURN(TableProperties properties,
-                          ReadProperties(*file, path, footer, footer_at));
-  return TableIdentity{
-      .id = footer.id, .size = size, .properties = std::move(properties)};
+  LISSOM_ASSIGN_OR_RETURN(const TableLayout layout,
+                          TableLayout::Open(*file, path, kWholeTable.io));
+  return TableIdentity{.id = layout.footer().id,
+                       .size = layout.file_size(),
+                       .properties = layout.properties()};
 }
 
 absl::StatusOr<TableMetadata> CheckTableFile(

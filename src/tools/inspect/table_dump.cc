@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "src/tools/inspect/table_layout.h"
 #include "table/format/table_ends.h"
 #include "table/range_delete/range_deletes.h"
+#include "table/table_layout.h"
 #include "table/table_reader.h"
 #include "util/error.h"
 #include "util/memory/block_cache.h"
@@ -17,6 +17,24 @@
 
 namespace lissom::tools {
 namespace {
+
+constexpr IoContext kTableIo = {.kind = IoContext::Kind::kTable};
+
+// Replaces an unknown comparator, so that a reader can open the table. It has
+// that comparator's name but compares bytes. HasHeads stays false, because the
+// reader must not rely on the order of the keys.
+class NamedOrder final : public Comparator {
+ public:
+  explicit NamedOrder(std::string name) : name_(std::move(name)) {}
+  int Compare(std::string_view a, std::string_view b) const override {
+    return a.compare(b);
+  }
+  std::string_view Name() const override { return name_; }
+  bool EqualKeysHaveEqualBytes() const override { return true; }
+
+ private:
+  const std::string name_;
+};
 
 std::string CodecName(uint8_t codec) {
   switch (static_cast<Codec>(codec)) {
@@ -45,10 +63,8 @@ class TableDump {
       : files_(files), path_(std::move(path)), options_(options), sink_(sink) {}
 
   absl::Status Run() {
-    absl::StatusOr<TableLayout> layout = TableLayout::Open(files_, path_);
-    LISSOM_RETURN_IF_ERROR(layout.status());
-    layout_.emplace(*std::move(layout));
-    if ((options_.from || options_.to) && !layout_->order_is_known()) {
+    LISSOM_RETURN_IF_ERROR(Open());
+    if ((options_.from || options_.to) && !order_is_known_) {
       return absl::InvalidArgumentError(absl::StrCat(
           path_, ": --from and --to need the order of the keys, and ",
           Shown(layout_->properties().comparator, {}), " is not known here"));
@@ -62,6 +78,22 @@ class TableDump {
 
  private:
   bool json() const { return options_.style.json; }
+
+  absl::Status Open() {
+    LISSOM_RETURN_IF_ERROR(CheckIsFile(files_, path_, "a table"));
+    LISSOM_ASSIGN_OR_RETURN(file_, files_.OpenForRead(path_, kTableIo));
+    LISSOM_ASSIGN_OR_RETURN(TableLayout layout,
+                            TableLayout::Open(*file_, path_, kTableIo));
+    const std::string& name =
+        layout_.emplace(std::move(layout)).properties().comparator;
+    if (name == ReverseBytewiseComparator()->Name()) {
+      order_ = KeyOrder(ReverseBytewiseComparator());
+    } else if (name != BytewiseComparator()->Name()) {
+      order_ = KeyOrder(std::make_shared<NamedOrder>(name));
+      order_is_known_ = false;
+    }
+    return absl::OkStatus();
+  }
 
   void Note(const absl::Status& status) {
     if (status.ok()) return;
@@ -168,97 +200,47 @@ class TableDump {
 
   // --- Layout.
 
-  // In the order of the file: spare dictionary, data, blocks of range deletes,
-  // partitions, dictionary, range deletes or their index, top index,
-  // properties, footer.
   void ShowLayout() {
     if (!json()) sink_("layout: kind, offset, bytes, raw bytes, codec");
-    if (const auto spare = layout_->properties().SpareDictionary()) {
-      ShowBlock("dictionary", *spare, std::nullopt);
-    }
-    const Footer& footer = layout_->footer();
-    absl::StatusOr<Ref<const IndexBlock>> top =
-        layout_->ReadIndex(footer.top, footer.top.offset);
-    if (top.ok()) {
-      size_t spares_shown = 0;
-      for (uint32_t p = 0; p < (*top)->count() && sink_.wanted(); ++p) {
-        ShowData((*top)->handle(p), spares_shown);
-      }
-      ShowRangeDeleteBlocks();
-      for (uint32_t p = 0; p < (*top)->count(); ++p) {
-        ShowBlock("partition", (*top)->handle(p), (*top)->separator(p));
-      }
-    }
-    for (const BlockHandle& block : layout_->properties().TailDictionaries()) {
-      ShowBlock("dictionary", block, std::nullopt);
-    }
-    if (layout_->properties().range_deletes.has_value()) {
-      ShowBlock("ranges", *layout_->properties().range_deletes, std::nullopt);
-    }
-    ShowBlock("top index", footer.top, std::nullopt);
-    if (!top.ok()) NoteUnless(footer.top, top.status());
-    ShowBlock("properties", footer.properties, std::nullopt);
-    ShowFooter();
-  }
-
-  // If the table cannot be opened, the block that is to blame is reported in
-  // its own place.
-  void ShowRangeDeleteBlocks() {
-    if (!layout_->properties().range_deletes.has_value()) return;
-    const absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenReader();
-    if (!reader.ok()) return;
-    for (const BlockHandle& block : (*reader)->range_deletes().handles()) {
-      ShowBlock("ranges", block, std::nullopt);
-    }
-  }
-
-  void ShowData(const BlockHandle& handle, size_t& spares_shown) {
-    const absl::StatusOr<Ref<const IndexBlock>> partition =
-        layout_->ReadIndex(handle, handle.offset);
-    if (!partition.ok()) return NoteUnless(handle, partition.status());
-    const auto& dictionaries = layout_->properties().value_dictionaries;
-    for (; spares_shown < dictionaries.size() &&
-           dictionaries[spares_shown].spare.offset <
-               (*partition)->handle(0).offset;
-         ++spares_shown) {
-      ShowBlock("dictionary", dictionaries[spares_shown].spare, std::nullopt);
-    }
-    for (uint32_t b = 0; b < (*partition)->count() && sink_.wanted(); ++b) {
-      ShowBlock("data", (*partition)->handle(b), (*partition)->separator(b));
-    }
-  }
-
-  // Notes an error of an index block, unless the block itself has a flaw. Such
-  // a flaw is reported in the block's own line.
-  void NoteUnless(const BlockHandle& handle, const absl::Status& status) {
-    if (layout_->Read(handle).flaw.ok()) Note(status);
+    const auto show = [this](const TableBlock& block) {
+      ShowBlock(block.kind, block.handle, block.separator);
+      return sink_.wanted() ? absl::OkStatus() : absl::CancelledError();
+    };
+    // A checksum mismatch is reported in the line of the index block itself.
+    const auto note = [this](const BlockHandle& index,
+                             const absl::Status& error) {
+      if (std::string bytes; layout_->Read(index, &bytes).ok()) Note(error);
+      return absl::OkStatus();
+    };
+    if (layout_->ForEachBlock(show, note).ok()) ShowFooter();
   }
 
   void ShowBlock(const char* kind, const BlockHandle& handle,
-                 const std::optional<InternalKeyView>& separator) {
-    const TableLayout::Block block = layout_->Read(handle);
+                 const std::optional<std::string_view>& separator) {
+    std::string bytes;
+    const absl::Status flaw = layout_->Read(handle, &bytes);
+    const std::string codec = CodecName(
+        bytes.empty() ? 0 : static_cast<uint8_t>(bytes[handle.stored_size]));
     if (json()) {
       JsonLine line;
       line.Add("type", "block").Add("kind", kind);
       line.Add("offset", handle.offset).Add("bytes", handle.stored_size);
       line.Add("raw_bytes", handle.raw_size);
-      line.Add("codec", CodecName(block.codec)).Add("ok", block.flaw.ok());
+      line.Add("codec", codec).Add("ok", flaw.ok());
       if (separator) {
-        AddBytes(line, "separator", separator->user_key, options_.style);
+        AddBytes(line, "separator", *separator, options_.style);
       }
       sink_(std::move(line).Finish());
     } else {
       std::string text = absl::StrFormat(
           "  %-10s %10d %10d %10d  %-9s %s", kind, handle.offset,
-          handle.stored_size, handle.raw_size, CodecName(block.codec),
-          block.flaw.ok() ? "ok" : "BAD");
+          handle.stored_size, handle.raw_size, codec, flaw.ok() ? "ok" : "BAD");
       if (separator) {
-        absl::StrAppend(&text, "  up to ",
-                        Shown(separator->user_key, options_.style));
+        absl::StrAppend(&text, "  up to ", Shown(*separator, options_.style));
       }
       sink_(text);
     }
-    if (!block.flaw.ok()) Note(block.flaw);
+    Note(flaw);
   }
 
   void ShowFooter() const {
@@ -276,11 +258,10 @@ class TableDump {
   // --- Entries.
 
   absl::StatusOr<std::unique_ptr<TableReader>> OpenReader() const {
-    LISSOM_ASSIGN_OR_RETURN(
-        std::unique_ptr<RandomAccessFile> file,
-        files_.OpenForRead(path_, {.kind = IoContext::Kind::kTable}));
+    LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
+                            files_.OpenForRead(path_, kTableIo));
     // Each block is read from the file.
-    return TableReader::Open({.order = layout_->order(),
+    return TableReader::Open({.order = order_,
                               .cache = std::make_shared<BlockCache>(0),
                               .id = layout_->footer().id,
                               .file_size = layout_->file_size()},
@@ -304,7 +285,7 @@ class TableDump {
     uint64_t left = options_.limit.value_or(~uint64_t{0});
     for (; it->Valid() && left > 0 && sink_.wanted(); it->Next()) {
       if (options_.to &&
-          layout_->order().CompareUser(it->key().user_key, *options_.to) >= 0) {
+          order_.CompareUser(it->key().user_key, *options_.to) >= 0) {
         break;
       }
       if (!it->key().user_key.starts_with(options_.prefix)) continue;
@@ -324,14 +305,13 @@ class TableDump {
 
   // Shows the range deletes that overlap the keys from --from to --to.
   void ShowRangeDeletes(const RangeDeletes& set, bool& has_heading) const {
-    const KeyOrder order = layout_->order();
     std::vector<RangeDelete> ranges;
     set.AppendTo(&ranges);
     std::erase_if(ranges, [&](const RangeDelete& range) {
       return (options_.from &&
-              order.CompareUser(range.keys.end, *options_.from) <= 0) ||
+              order_.CompareUser(range.keys.end, *options_.from) <= 0) ||
              (options_.to &&
-              order.CompareUser(range.keys.begin, *options_.to) >= 0);
+              order_.CompareUser(range.keys.begin, *options_.to) >= 0);
     });
     if (!json() && !ranges.empty() && !std::exchange(has_heading, true)) {
       sink_("range deletes:");
@@ -398,7 +378,7 @@ class TableDump {
   absl::Status Verify() const {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader,
                             OpenReader());
-    if (!layout_->order_is_known()) return ReadAllBlocks(*reader);
+    if (!order_is_known_) return ReadAllBlocks(*reader);
     LISSOM_RETURN_IF_ERROR(
         reader->Verify(ReadAll(), [] { return absl::OkStatus(); }));
     ShowVerified("verified: blocks, order, filters and properties");
@@ -432,7 +412,10 @@ class TableDump {
   const std::string path_;
   const TableDumpOptions& options_;
   LineSink& sink_;
+  std::unique_ptr<RandomAccessFile> file_;
   std::optional<TableLayout> layout_;
+  KeyOrder order_{BytewiseComparator()};
+  bool order_is_known_ = true;  // If not, order_ is good only for iteration.
   FirstFlaw flaw_;
 };
 
