@@ -168,42 +168,4 @@ absl::Status FileRemover::CheckAllRemoved() {
   return unremoved_.empty() ? absl::OkStatus() : CopyForThread(last_error_);
 }
 
-// --- Another attempt --------------------------------------------------------
-
-void FileRemover::TryAgainLater() {
-  constexpr absl::Duration kDelay = absl::Seconds(1);
-  {
-    MutexLock lock(mu_);
-    if (planned_) return;
-    planned_ = true;
-  }
-  if (deps_.call_later(kDelay, [this] { OnTimer(); })) return;
-  MutexLock lock(mu_);
-  planned_ = false;
-}
-
-void FileRemover::OnTimer() {
-  {
-    MutexLock lock(mu_);
-    planned_ = false;
-    due_ = true;
-  }
-  Quietly([this] { deps_.on_due(); });
-}
-
-bool FileRemover::will_try_again() const {
-  MutexLock lock(mu_);
-  return planned_ || due_;
-}
-
-bool FileRemover::is_due() const {
-  MutexLock lock(mu_);
-  return due_;
-}
-
-void FileRemover::BeginAttempt() {
-  MutexLock lock(mu_);
-  due_ = false;
-}
-
 }  // namespace lissom

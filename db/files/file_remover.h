@@ -1,4 +1,5 @@
-// FileRemover removes the files that an open database does not need any more:
+// FileRemover removes the files that an open database does not need any more.
+// FileCleaner (db/jobs/file_cleaner.h) decides when to call it. It removes
 //
 //   a table      when an edit has removed it, and no version, view or iterator
 //                uses it; or when the edit that should have added it has failed
@@ -14,12 +15,6 @@
 // the latest the next open removes it. Until then its size counts as used space
 // (unremoved_bytes).
 //
-// Reads may still use a table that an edit has removed. When an iterator ends,
-// it makes the owner schedule the removal. All other reads are short. For them
-// the owner calls TryAgainLater, and another attempt is due after a second:
-//
-//   TryAgainLater --call_later--> is_due(), on_due --> BeginAttempt
-//
 // Threads: thread-safe. No file is removed under mu_, and no other lock is
 // taken under it. For retry_mu_ see below.
 #ifndef LISSOM_DB_FILES_FILE_REMOVER_H_
@@ -33,7 +28,6 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "absl/time/time.h"
 #include "db/files/file_hold.h"
 #include "db/files/log_set.h"
 #include "db/metrics/event_queue.h"
@@ -53,11 +47,6 @@ struct FileRemoverDeps {  // Everything that removing files may touch.
   // Gets the error of each file that could not be removed, at the first
   // attempt.
   std::function<void(const absl::Status&)> on_error;
-  // Calls a function after a delay, unless the database no longer exists then.
-  // False: the function will not be called.
-  std::function<bool(absl::Duration, std::function<void()>)> call_later;
-  // Called when another attempt is due.
-  std::function<void()> on_due;
   // Returns how many bytes the kept logs may have; the argument is what they
   // have now. Null: any number.
   std::function<uint64_t(uint64_t)> space_for_logs = nullptr;
@@ -89,17 +78,6 @@ class FileRemover {
   // That error if such a file still exists, and otherwise OK.
   absl::Status CheckAllRemoved();
 
-  // Makes another attempt due after a second, unless one is planned already.
-  // Without timers no attempt is made: the next job, or Close, removes the
-  // files.
-  void TryAgainLater();
-  // Is another attempt planned or due? Without timers this may be true for a
-  // moment while TryAgainLater runs.
-  bool will_try_again() const;
-  bool is_due() const;
-  // The attempt that was due begins now.
-  void BeginAttempt();
-
  private:
   struct Unremoved {
     std::string path;
@@ -113,7 +91,6 @@ class FileRemover {
   bool TrimKeptLogs(uint64_t space);
   bool RetryRemovals();
   std::optional<Unremoved> TakeUnremoved();
-  void OnTimer();
 
   const FileRemoverDeps deps_;
   // Held while files are removed that could not be removed before. So when
@@ -122,8 +99,6 @@ class FileRemover {
   // file system.
   Mutex retry_mu_;
   mutable Mutex mu_;
-  bool planned_ ABSL_GUARDED_BY(mu_) = false;  // A timer is set.
-  bool due_ ABSL_GUARDED_BY(mu_) = false;
   // The next one to try is at the front.
   std::deque<Unremoved> unremoved_ ABSL_GUARDED_BY(mu_);
   uint64_t unremoved_bytes_ ABSL_GUARDED_BY(mu_) = 0;

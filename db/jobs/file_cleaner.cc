@@ -35,15 +35,6 @@ FileCleaner::FileCleaner(const FileCleanerDeps& deps)
                     [this](const absl::Status& error) {
                       deps_.owner.OnJobResult(error);
                     },
-                .call_later =
-                    [this](absl::Duration delay, std::function<void()> call) {
-                      // Not kLow: the only thread for compactions may run a
-                      // listener, whose put waits for this.
-                      MutexLock lock(deps_.mu);
-                      return deps_.state.CallLater(
-                          delay, Executor::Priority::kHigh, std::move(call));
-                    },
-                .on_due = [this] { job_.RunHere(); },
                 .space_for_logs =
                     [this](uint64_t kept) {
                       return deps_.space.SpaceForKeptLogs(deps_.versions, kept);
@@ -54,7 +45,7 @@ FileCleaner::FileCleaner(const FileCleanerDeps& deps)
           deps_.state.cv(),
           [this] {
             deps_.mu.AssertHeld();
-            return served_requests_ != requests_ || remover_.is_due();
+            return served_requests_ != requests_ || is_retry_due_;
           },
           [this] { RunJob(); }) {}
 
@@ -75,14 +66,13 @@ void FileCleaner::RequestDeletion() {
 
 void FileCleaner::RunJob() {
   uint64_t requests;
+  bool is_retry;
   {
     MutexLock lock(deps_.mu);
     requests = requests_;
+    is_retry = std::exchange(is_retry_due_, false);
   }
-  if (remover_.is_due()) {
-    remover_.BeginAttempt();
-    Quietly([this] { PublishViews(); });
-  }
+  if (is_retry) Quietly([this] { PublishViews(); });
   // An iterator that ends during the removal must request another run.
   Quietly([this] { WatchIterators(); });
   {
@@ -166,6 +156,24 @@ bool FileCleaner::WatchIterators() {
   return with_iterators == ids.size();
 }
 
+// Without timers, the next flush or compaction, or Close, removes the files.
+void FileCleaner::TryAgainLater() {
+  MutexLock lock(deps_.mu);
+  if (has_timer_) return;
+  const auto retry = [this] {
+    {
+      MutexLock fired(deps_.mu);
+      has_timer_ = false;
+      is_retry_due_ = true;
+    }
+    job_.RunHere();
+  };
+  // Not kLow: the only thread for compactions may run a listener, whose put
+  // waits for this.
+  has_timer_ =
+      deps_.state.CallLater(absl::Seconds(1), Executor::Priority::kHigh, retry);
+}
+
 void FileCleaner::DeleteObsoleteFiles() {
   const Removal removal(*this);
   const uint64_t bytes_before = deps_.space.table_bytes();
@@ -176,7 +184,7 @@ void FileCleaner::DeleteObsoleteFiles() {
     // Frees memory and closes files, so no lock may be held.
     deps_.families.Reclaim();
     has_removed_tables = remover_.RemoveTables();
-    if (!WatchIterators()) remover_.TryAgainLater();
+    if (!WatchIterators()) TryAgainLater();
     remover_.RemoveLogsAndManifests();
     LISSOM_SYNC_POINT("FileCleaner:FilesRemoved");
   });

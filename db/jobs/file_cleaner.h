@@ -64,7 +64,7 @@ class FileCleaner {
   uint64_t deletions() const LISSOM_DB_LOCKED { return deletions_; }
   // Will another attempt be made without a call?
   bool will_try_again() const LISSOM_DB_LOCKED {
-    return remover_.will_try_again() || !job_.idle();
+    return has_timer_ || is_retry_due_ || !job_.idle();
   }
   BackgroundJob& job() { return job_; }
 
@@ -75,6 +75,7 @@ class FileCleaner {
   Removal*& LinkTo(const Removal* removal) LISSOM_DB_LOCKED;
   void CountStep() LISSOM_DB_LOCKED;
   bool WatchIterators();
+  void TryAgainLater();
 
   const FileCleanerDeps deps_;
   FileRemover remover_;
@@ -84,6 +85,8 @@ class FileCleaner {
   uint64_t requests_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t served_requests_ ABSL_GUARDED_BY(db_mutex) = 0;
   uint64_t calls_until_count_ ABSL_GUARDED_BY(db_mutex) = 0;  // Of CountStep.
+  bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;     // Of TryAgainLater.
+  bool is_retry_due_ ABSL_GUARDED_BY(db_mutex) = false;  // It has fired.
   BackgroundJob job_;  // For files that a read was still using.
 };
 

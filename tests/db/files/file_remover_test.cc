@@ -1,10 +1,9 @@
-// Which files FileRemover removes, and when it tries again: because reads still
-// use a table, or because a file could not be removed.
+// Which files FileRemover removes, and how it tries again if a file could not
+// be removed.
 #include "db/files/file_remover.h"
 
 #include <atomic>
 #include <cerrno>
-#include <functional>
 #include <memory>
 #include <new>
 #include <stdexcept>
@@ -29,7 +28,6 @@
 namespace lissom::file_remover_test {
 namespace {
 
-using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
 
@@ -51,25 +49,16 @@ class FileRemoverTest : public ::testing::Test {
                                                 .write_buffer_size = 1000},
                                      **log);
     first_log_ = WalFileName(kDirectory, (*log)->header().number);
-    remover_ = std::make_unique<FileRemover>(FileRemoverDeps{
-        .source = source_,
-        .versions = *versions_,
-        .logs = *logs_,
-        .events = events_,
-        .log = info_log_,
-        .on_error =
-            [this](const absl::Status& error) {
-              if (has_no_memory_) throw std::bad_alloc();
-              errors_.push_back(error);
-            },
-        .call_later =
-            [this](absl::Duration delay, std::function<void()> call) {
-              if (!has_timers_) return false;
-              delays_.push_back(delay);
-              timer_ = std::move(call);
-              return true;
-            },
-        .on_due = [this] { ++due_; }});
+    remover_ = std::make_unique<FileRemover>(
+        FileRemoverDeps{.source = source_,
+                        .versions = *versions_,
+                        .logs = *logs_,
+                        .events = events_,
+                        .log = info_log_,
+                        .on_error = [this](const absl::Status& error) {
+                          if (has_no_memory_) throw std::bad_alloc();
+                          errors_.push_back(error);
+                        }});
   }
   ~FileRemoverTest() override { events_.Close(); }
 
@@ -126,10 +115,6 @@ class FileRemoverTest : public ::testing::Test {
   std::shared_ptr<const Version> held_;  // Uses the replaced table.
   std::vector<absl::Status> errors_;
   bool has_no_memory_ = false;
-  bool has_timers_ = true;
-  std::vector<absl::Duration> delays_;
-  std::function<void()> timer_;
-  int due_ = 0;
   std::unique_ptr<FileRemover> remover_;
 };
 
@@ -297,30 +282,6 @@ TEST_F(FileRemoverTest, ALackOfMemoryDoesNotKeepTheOtherFiles) {
   EXPECT_FALSE(Exists(second_table));
   EXPECT_TRUE(Exists(first_log_));
   EXPECT_FALSE(Exists(second_log));
-}
-
-TEST_F(FileRemoverTest, TriesAgainAfterASecond) {
-  EXPECT_FALSE(remover_->will_try_again());
-  remover_->TryAgainLater();
-  remover_->TryAgainLater();
-  EXPECT_THAT(delays_, ElementsAre(absl::Seconds(1))) << "one timer is enough";
-  EXPECT_TRUE(remover_->will_try_again());
-  EXPECT_FALSE(remover_->is_due());
-  timer_();
-  EXPECT_EQ(due_, 1);
-  EXPECT_TRUE(remover_->is_due());
-  EXPECT_TRUE(remover_->will_try_again());
-  remover_->BeginAttempt();
-  EXPECT_FALSE(remover_->is_due());
-  EXPECT_FALSE(remover_->will_try_again());
-  remover_->TryAgainLater();
-  EXPECT_THAT(delays_, SizeIs(2));
-}
-
-TEST_F(FileRemoverTest, DoesNotTryAgainWithoutTimers) {
-  has_timers_ = false;
-  remover_->TryAgainLater();
-  EXPECT_FALSE(remover_->will_try_again());
 }
 
 }  // namespace

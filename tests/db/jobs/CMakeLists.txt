@@ -1,6 +1,7 @@
 lissom_test(background_job_test DEPS lissom::jobs THREADS)
 lissom_test(compaction_manager_test DEPS lissom::db_parts)
 lissom_test(compaction_sharing_test DEPS lissom::db)
+lissom_test(file_cleaner_test DEPS lissom::db_parts)
 lissom_test(flush_manager_test DEPS lissom::db_parts THREADS_IN SuspendedRead)
 lissom_test(flush_compression_test DEPS lissom::db)
 lissom_test(freed_space_test DEPS lissom::db THREADS_IN CompactRange)
