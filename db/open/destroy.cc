@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -29,68 +30,55 @@
 namespace lissom {
 namespace {
 
-absl::Status NoCurrentError(const std::string& path) {
-  return PathError(ErrorKind::kMissingFile, path,
-                   "is not a lissom database (there is no CURRENT)");
-}
-
 // The file that shows that the directory has a database of lissom, or what is
 // left of one. Nullopt: there is nothing to destroy.
 using Proof = std::optional<std::string>;
 
-// For a directory whose CURRENT is missing or damaged. Other programs use the
-// same names, so only the bytes of a file prove anything.
-absl::StatusOr<Proof> ProofBesideCurrent(FileSystem& files,
-                                         const std::string& path,
-                                         const absl::Status& if_none) {
-  LISSOM_ASSIGN_OR_RETURN(std::string name, FindFileOfLissom(files, path));
-  if (name.empty()) return if_none;
-  return Proof(std::move(name));
-}
-
-// A creation or a Destroy that was interrupted may leave only the directory.
-absl::StatusOr<Proof> ProofWithoutDatabase(FileSystem& files,
-                                           const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          files.ListDirectory(path));
-  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
-                          SortOutFiles(files, path, names));
-  bool has_files = false;
-  bool has_remains = names.empty();
-  for (const FoundFile& file : found.own) {
-    if (file.type == FileType::kLock) return Proof(file.name);
-    // The Destroy of release 0.3.0 leaves such a file.
-    (file.type == FileType::kSyncedEdit ? has_remains : has_files) = true;
-  }
-  // Open creates LOCK first, and Destroy removes it last. So without LOCK, a
-  // file called LOG belongs to another program.
-  if (has_files) return ProofBesideCurrent(files, path, NoCurrentError(path));
-  return has_remains ? Proof("LOCK") : Proof();
-}
-
 // kInvalidArgument: the files are not lissom's.
 absl::StatusOr<Proof> FindProof(FileSystem& files, const std::string& path) {
-  const absl::StatusOr<DirectoryState> state = InspectDirectory(files, path);
-  if (IsMissingFile(state.status())) {
-    return ProofBesideCurrent(files, path, NoCurrentError(path));
-  }
+  FoundFiles found;
+  const absl::StatusOr<DirectoryState> state =
+      InspectDirectory(files, path, &found);
   if (absl::IsInvalidArgument(state.status())) {
     // A Destroy that was interrupted may have left LOG and the first manifest.
     const std::string name = FindFileOfLissom(files, path).value_or("");
     if (!name.empty()) return Proof(name);
   }
-  LISSOM_RETURN_IF_ERROR(state.status());
-  if (*state == DirectoryState::kAbsent) return Proof();
-  if (*state == DirectoryState::kEmpty)
-    return ProofWithoutDatabase(files, path);
-  LISSOM_ASSIGN_OR_RETURN(const bool ours, CurrentIsOurs(files, path));
-  if (ours) return Proof("CURRENT");
-  LISSOM_RETURN_IF_ERROR(RefuseOtherEngines(files, path));
-  return ProofBesideCurrent(
-      files, path,
-      PathError(
-          ErrorKind::kForeignFiles, path,
-          "is not a lissom database (CURRENT was not written by lissom)"));
+  absl::Status rejection =
+      PathError(ErrorKind::kMissingFile, path,
+                "is not a lissom database (there is no CURRENT)");
+  if (!state.ok()) {
+    if (!IsMissingFile(state.status())) return state.status();
+  } else if (*state == DirectoryState::kAbsent) {
+    return Proof();
+  } else if (*state == DirectoryState::kDatabase) {
+    LISSOM_ASSIGN_OR_RETURN(const bool ours, CurrentIsOurs(files, path));
+    if (ours) return Proof("CURRENT");
+    LISSOM_RETURN_IF_ERROR(RefuseOtherEngines(files, path));
+    rejection = PathError(
+        ErrorKind::kForeignFiles, path,
+        "is not a lissom database (CURRENT was not written by lissom)");
+  } else {
+    const auto count = [&](FileType type) {
+      return static_cast<size_t>(
+          std::ranges::count(found.own, type, &FoundFile::type));
+    };
+    // Open creates LOCK first, and Destroy removes it last. So without LOCK, a
+    // file called LOG belongs to another program.
+    if (count(FileType::kLock) != 0) return Proof("LOCK");
+    if (found.own.empty() &&
+        (!found.foreign.empty() || !found.other_names.empty())) {
+      return Proof();
+    }
+    // A creation or a Destroy that was interrupted may leave only the
+    // directory. The Destroy of release 0.3.0 also leaves these files.
+    if (count(FileType::kSyncedEdit) == found.own.size()) return Proof("LOCK");
+  }
+  // Other programs use the same names, so only the bytes of a file prove
+  // anything.
+  LISSOM_ASSIGN_OR_RETURN(std::string name, FindFileOfLissom(files, path));
+  if (name.empty()) return rejection;
+  return Proof(std::move(name));
 }
 
 // Does this result of RemoveDirectory say that the directory is not ours to
@@ -107,38 +95,40 @@ bool IsFileOfCFunctions(std::string_view name) {
   return name == "rocksdb-options" || name == "rocksdb-options.tmp";
 }
 
-bool HelpsToFindOthers(std::string_view name) {
-  const std::optional<ParsedFileName> file = ParseFileName(name);
-  return file.has_value() && (file->type == FileType::kManifest ||
-                              file->type == FileType::kOptions ||
-                              file->type == FileType::kCurrent ||
-                              file->type == FileType::kIngestMark);
+bool HelpsToFindOthers(FileType type) {
+  return type == FileType::kManifest || type == FileType::kOptions ||
+         type == FileType::kCurrent || type == FileType::kIngestMark;
 }
 
-// Returns those of `names` that are the database's. Those come last that
-// help to find the others after an interruption.
-absl::StatusOr<std::vector<std::string>> NamesToRemove(
-    FileSystem& files, const std::string& path, std::vector<std::string> names,
-    const ManifestState* manifest) {
-  LISSOM_ASSIGN_OR_RETURN(
-      const FoundFiles found,
-      manifest == nullptr
-          ? SortOutFiles(files, path, names)
-          : SortOutFiles(files, path, names, *manifest, /*is_whole=*/true));
+// The names of the database's files, in the order of their removal.
+struct NamesToRemove {
+  std::vector<std::string> first;
+  // After an interruption, these help to find the others.
   std::vector<std::string> last;
-  std::erase_if(
-      names, [](const std::string& name) { return !IsFileOfCFunctions(name); });
+  bool leaves_others = false;
+};
+
+absl::StatusOr<NamesToRemove> FindNamesToRemove(FileSystem& files,
+                                                const std::string& path,
+                                                const ManifestState* manifest) {
+  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+                          ScanDirectory(files, path, manifest));
+  NamesToRemove names = {.first = found.other_names, .last = {}};
+  names.leaves_others =
+      std::erase_if(names.first, std::not_fn(IsFileOfCFunctions)) != 0 ||
+      !found.foreign.empty();
   for (const FoundFile& file : found.own) {
-    if (absl::IsPermissionDenied(file.unread)) continue;  // It may be a user's.
-    LISSOM_RETURN_IF_ERROR(file.unread);
+    bool may_be_of_user = absl::IsPermissionDenied(file.unread);
+    if (!may_be_of_user) LISSOM_RETURN_IF_ERROR(file.unread);
     if (file.type == FileType::kOptions) {
-      LISSOM_ASSIGN_OR_RETURN(const bool is_foreign,
+      LISSOM_ASSIGN_OR_RETURN(may_be_of_user,
                               HasForeignOptionsFile(files, path));
-      if (is_foreign) continue;
     }
-    (HelpsToFindOthers(file.name) ? last : names).push_back(file.name);
+    names.leaves_others |= may_be_of_user;
+    if (may_be_of_user) continue;
+    (HelpsToFindOthers(file.type) ? names.last : names.first)
+        .push_back(file.name);
   }
-  names.insert(names.end(), last.begin(), last.end());
   return names;
 }
 
@@ -245,29 +235,26 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
                             const ManifestState* manifest,
                             std::unique_ptr<FileLock> lock, bool keep_directory,
                             std::string_view proof) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          files.ListDirectory(path));
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> own,
-                          NamesToRemove(files, path, names, manifest));
-  const bool others = own.size() < names.size();
+  LISSOM_ASSIGN_OR_RETURN(const NamesToRemove own,
+                          FindNamesToRemove(files, path, manifest));
   // CURRENT of an unfinished checkpoint proves nothing.
-  if (std::ranges::count(own, kUnfinishedName) != 0) proof = kUnfinishedName;
+  if (std::ranges::count(own.first, kUnfinishedName) != 0)
+    proof = kUnfinishedName;
   bool has_proof = false;
-  const auto first_helper = std::ranges::find_if(own, HelpsToFindOthers);
-  for (const std::string& name : own) {
-    // An ingested table that outlasted its mark would look like a user's file.
-    if (first_helper != own.end() && name == *first_helper) {
-      LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
+  // Each group is synced, because an ingested table that outlasted its mark
+  // would look like a user's file.
+  for (const std::vector<std::string>* group : {&own.first, &own.last}) {
+    for (const std::string& name : *group) {
+      if (name == "LOCK") continue;
+      if (name == proof) {
+        has_proof = true;
+      } else {
+        LISSOM_RETURN_IF_ERROR(
+            files.RemoveFile(absl::StrCat(path, "/", name), IoContext{}));
+      }
     }
-    if (name == "LOCK") continue;
-    if (name == proof) {
-      has_proof = true;
-    } else {
-      LISSOM_RETURN_IF_ERROR(
-          files.RemoveFile(absl::StrCat(path, "/", name), IoContext{}));
-    }
+    LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
   }
-  LISSOM_RETURN_IF_ERROR(files.SyncDirectory(path));
   if (has_proof) {
     LISSOM_RETURN_IF_ERROR(
         files.RemoveFile(absl::StrCat(path, "/", ToAbsl(proof)), IoContext{}));
@@ -276,7 +263,7 @@ absl::Status RemoveDatabase(FileSystem& files, const std::string& path,
   }
   LISSOM_RETURN_IF_ERROR(files.RemoveFile(LockFileName(path), IoContext{}));
   lock.reset();
-  if (others || keep_directory) return files.SyncDirectory(path);
+  if (own.leaves_others || keep_directory) return files.SyncDirectory(path);
   const absl::Status removed = files.RemoveDirectory(path);
   if (MustStay(removed)) return files.SyncDirectory(path);
   LISSOM_RETURN_IF_ERROR(removed);

@@ -1,6 +1,6 @@
 // Removes the files of a database, including those that repairs have put into
 // `lost`, and no other files. An unfinished checkpoint counts as a database,
-// and so does one whose CURRENT is missing or damaged.
+// and so does one whose CURRENT is missing or corrupt.
 #ifndef LISSOM_DB_OPEN_DESTROY_H_
 #define LISSOM_DB_OPEN_DESTROY_H_
 

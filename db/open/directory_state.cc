@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/open/options_heading.h"
-#include "db/open/own_files.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
@@ -127,7 +127,8 @@ bool HasName(const std::vector<std::string>& names, std::string_view name) {
 }  // namespace
 
 absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
-                                                const std::string& directory) {
+                                                const std::string& directory,
+                                                FoundFiles* found) {
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(directory));
   if (info.type == FileInfo::Type::kAbsent) return DirectoryState::kAbsent;
   if (info.type != FileInfo::Type::kDirectory) {
@@ -139,12 +140,12 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
   if (HasName(names, "CURRENT") || HasName(names, kUnfinishedName)) {
     return DirectoryState::kDatabase;
   }
-  LISSOM_ASSIGN_OR_RETURN(const FoundFiles found,
+  LISSOM_ASSIGN_OR_RETURN(FoundFiles all,
                           SortOutFiles(files, directory, names));
-  std::string obstacle = FindFileOfOtherDatabase(found);
+  std::string obstacle = FindFileOfOtherDatabase(all);
   const bool was_opened = HasName(names, "LOCK");
   std::string ours;
-  for (const FoundFile& file : found.own) {
+  for (const FoundFile& file : all.own) {
     if (MayBeUnfinishedCreation(file)) continue;
     if (!was_opened && file.evidence == FileEvidence::kNone) {
       obstacle = file.name;  // A new database would take it for a leftover.
@@ -163,10 +164,13 @@ absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
       std::count_if(names.begin(), names.end(), [](const std::string& name) {
         return name != "lost+found" && name != "lost";
       });
-  if (obstacle.empty() && static_cast<size_t>(count) > found.own.size()) {
+  if (obstacle.empty() && static_cast<size_t>(count) > all.own.size()) {
     LISSOM_ASSIGN_OR_RETURN(obstacle, FindObstacle(files, directory, names));
   }
-  if (obstacle.empty()) return DirectoryState::kEmpty;
+  if (obstacle.empty()) {
+    if (found != nullptr) *found = std::move(all);
+    return DirectoryState::kEmpty;
+  }
   // Another process may have finished a creation since the listing.
   LISSOM_ASSIGN_OR_RETURN(const FileInfo current,
                           files.GetFileInfo(CurrentFileName(directory)));

@@ -8,6 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "db/open/own_files.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
@@ -28,11 +29,13 @@ enum class DirectoryState {
 // kInvalidArgument (kForeignFiles): the path is not a directory. Or there is no
 // CURRENT, and a file looks like one of another database, or has a name that a
 // new database needs. kDataLoss: CURRENT is missing, but other files of a
-// database exist.
+// database exist. With kEmpty, the files are stored in *found, unless that is
+// null.
 absl::StatusOr<DirectoryState> InspectDirectory(FileSystem& files,
-                                                const std::string& directory);
+                                                const std::string& directory,
+                                                FoundFiles* found = nullptr);
 
-// For a directory whose CURRENT is missing or damaged. Returns the name of a
+// For a directory whose CURRENT is missing or corrupt. Returns the name of a
 // file whose bytes show that the database is lissom's: a manifest, or else a
 // log or a table beside LOCK. Empty if there is none.
 // kInvalidArgument (kForeignFiles): a manifest or a table may be of another

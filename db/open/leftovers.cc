@@ -8,8 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
-#include "db/open/data_files.h"
-#include "db/open/obsolete_files.h"
+#include "db/open/directory_state.h"
 #include "db/open/own_files.h"
 #include "db/version/manifest.h"
 #include "db/wal/log_reader.h"
@@ -18,6 +17,12 @@
 
 namespace lissom {
 namespace {
+
+// Open writes a new manifest, which replaces the old one and its WALs.
+bool IsLeftover(const FoundFile& file) {
+  return !file.is_needed || file.type == FileType::kWal ||
+         file.type == FileType::kManifest || file.type == FileType::kSyncedEdit;
+}
 
 // `marked` is sorted. After an error the next open tries again. Until then, the
 // worst outcome is that a crash leaves an obsolete table behind.
@@ -40,13 +45,10 @@ void AddMissingMarks(FileSystem& files, const std::string& directory,
 absl::Status ClearUnfinishedCreation(FileSystem& files,
                                      const std::string& directory,
                                      RecoveredState& state) {
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          files.ListDirectory(directory));
-  LISSOM_ASSIGN_OR_RETURN(state.files, SortOutFiles(files, directory, names));
   state.files.ReserveNumbers(state.manifest);
   state.manifest.next_file_number = kFirstManifestNumber;
   for (const FoundFile& file : std::exchange(state.files.own, {})) {
-    if (ObsoleteFiles({file.name}, NeededFiles{}).empty()) continue;
+    if (!IsLeftover(file)) continue;
     LISSOM_RETURN_IF_ERROR(file.unread);
     LISSOM_RETURN_IF_ERROR(
         files.RemoveFile(absl::StrCat(directory, "/", file.name), IoContext{}));
@@ -63,10 +65,7 @@ absl::Status RemoveLogsOfUnfinishedResumes(FileSystem& files,
   std::vector<FoundFile>& own = state.files.own;
   for (auto file = own.end(); file != own.begin();) {
     --file;
-    if (file->type != FileType::kWal ||
-        file->number < manifest.min_log_number) {
-      continue;
-    }
+    if (file->type != FileType::kWal || !file->is_needed) continue;
     const std::string path = WalFileName(directory, file->number);
     const absl::StatusOr<std::unique_ptr<LogReader>> log =
         LogReader::Open(files, path, LogKind::kWal, file->number);
@@ -115,21 +114,18 @@ std::vector<std::string> RemoveObsolete(FileSystem& files,
   if (!state.files.foreign.empty()) {
     log.Log(LogLevel::kWarning, state.files.DescribeForeign());
   }
-  NeededFiles needed = {.tables = {}, .min_log_number = UINT64_MAX};
-  for (const DataFile& file : DataFilesOf(state.manifest.tables)) {
-    needed.tables.insert(file.number);
-  }
   std::set<uint64_t> kept;
   for (const LogFile& file : kept_logs) kept.insert(file.number);
-  std::vector<std::string> names;
   std::vector<uint64_t> marked;
+  std::vector<uint64_t> obsolete_marks;
+  std::vector<std::string> unremoved;
   for (const FoundFile& file : state.files.own) {
     if (file.type == FileType::kIngestMark) {
-      marked.push_back(file.number);
+      (file.is_needed ? marked : obsolete_marks).push_back(file.number);
       continue;
     }
+    if (!IsLeftover(file)) continue;
     if (file.type == FileType::kWal && kept.contains(file.number)) continue;
-    if (file.type == FileType::kReserve) continue;  // It keeps its space.
     if (!file.unread.ok()) {
       log.Log(LogLevel::kWarning,
               absl::StrCat("keeping a file that cannot be read: ",
@@ -139,20 +135,14 @@ std::vector<std::string> RemoveObsolete(FileSystem& files,
     if (file.evidence != FileEvidence::kProof) {
       log.Log(LogLevel::kInfo, "removing the leftover file " + file.name);
     }
-    names.push_back(file.name);
-  }
-  std::vector<std::string> unremoved;
-  for (const std::string& name : ObsoleteFiles(names, needed)) {
-    std::string path = absl::StrCat(directory, "/", name);
+    std::string path = absl::StrCat(directory, "/", file.name);
     const absl::Status removed = files.RemoveFile(path, IoContext{});
     if (removed.ok() || IsMissingFile(removed)) continue;
-    log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", name));
+    log.Log(LogLevel::kWarning, absl::StrCat("could not remove ", file.name));
     unremoved.push_back(std::move(path));
   }
   AddMissingMarks(files, directory, state.manifest, marked);
-  std::erase_if(
-      marked, [&](uint64_t number) { return needed.tables.contains(number); });
-  UnmarkRemovedTables(files, directory, marked);
+  UnmarkRemovedTables(files, directory, obsolete_marks);
   return unremoved;
 }
 

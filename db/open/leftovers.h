@@ -16,8 +16,8 @@
 
 namespace lissom {
 
-// Removes the files that a crash during creation has left. They were never
-// part of a database.
+// Removes those of state.files that a crash during creation has left. They were
+// never part of a database. Requires: InspectDirectory has found no database.
 absl::Status ClearUnfinishedCreation(FileSystem& files,
                                      const std::string& directory,
                                      RecoveredState& state);

@@ -229,7 +229,7 @@ class Opener {
     lock_ = std::move(guarded.lock);
     // Look again now that the directory is locked: another opener may just have
     // created a database.
-    LISSOM_ASSIGN_OR_RETURN(state, InspectDirectory(files(), path_));
+    LISSOM_ASSIGN_OR_RETURN(state, InspectDirectory(files(), path_, &found_));
     exists_ = state == DirectoryState::kDatabase;
     if (exists_) return CheckMayExist();
     return options_.create_if_missing ? absl::OkStatus() : NoDatabaseError();
@@ -264,6 +264,7 @@ class Opener {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
       LISSOM_RETURN_IF_ERROR(settings_.Check(given_, state));
     } else {
+      state.files = found_;
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(files(), path_, state));
     }
     LISSOM_RETURN_IF_ERROR(OpenInfoLogFile());
@@ -515,6 +516,7 @@ class Opener {
   const BindingOptions& binding_;
   std::shared_ptr<FileHold> hold_;  // May be null.
   bool exists_ = false;
+  FoundFiles found_;  // Only if no database exists yet.
   // For the first recovery. A failed attempt may replace the manifest.
   std::optional<ManifestState> manifest_;
   SettingsAtOpen settings_{options_, path_, binding_.checks_saved_settings};

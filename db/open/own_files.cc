@@ -113,6 +113,26 @@ std::set<std::pair<FileType, uint64_t>> NamedBy(const ManifestState& state) {
   return named;
 }
 
+bool IsNeeded(const ParsedFileName& file, const ManifestState& manifest,
+              const std::set<uint64_t>& data_files) {
+  switch (file.type) {
+    case FileType::kTable:
+    case FileType::kBlob:
+    case FileType::kIngestMark:
+      return data_files.contains(file.number);
+    case FileType::kWal:
+      return file.number >= manifest.min_log_number;
+    case FileType::kManifest:
+    case FileType::kSyncedEdit:
+      return file.number == manifest.manifest_number;
+    case FileType::kCurrentTemp:
+    case FileType::kOptionsTemp:
+      return false;
+    default:
+      return true;
+  }
+}
+
 }  // namespace
 
 bool MayBeOfUser(FileType type) {
@@ -139,6 +159,16 @@ absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
   return is_torn || has_number ? FileEvidence::kNone : FileEvidence::kForeign;
 }
 
+std::vector<uint64_t> FoundFiles::NeededLogs() const {
+  std::vector<uint64_t> logs;
+  for (const FoundFile& file : own) {
+    if (file.type == FileType::kWal && file.is_needed) {
+      logs.push_back(file.number);
+    }
+  }
+  return logs;
+}
+
 std::string FoundFiles::DescribeForeign() const {
   constexpr size_t kMaxNames = 20;
   std::string text = "ignoring files that do not belong to the database:";
@@ -162,6 +192,12 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const ManifestState& known,
                                         bool is_whole, bool has_marks) {
   auto named = NamedBy(known);
+  std::set<uint64_t> data_files;
+  for (const auto& [type, number] : named) {
+    if (type == FileType::kTable || type == FileType::kBlob) {
+      data_files.insert(number);
+    }
+  }
   FoundFiles found;
   uint64_t& next = found.next_number = known.next_file_number;
   // A manifest is replaced long before it has given out so many numbers. So
@@ -178,8 +214,12 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
   std::vector<FoundFile> all;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
-    if (!parsed.has_value()) continue;
+    if (!parsed.has_value()) {
+      found.other_names.push_back(name);
+      continue;
+    }
     FoundFile& file = all.emplace_back(FoundFile{*parsed, name});
+    file.is_needed = IsNeeded(file, known, data_files);
     if (!MayBeOfUser(file.type)) continue;
     if (!IsFileNumber(file.number)) {
       file.evidence = FileEvidence::kForeign;
@@ -260,6 +300,15 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
   return found;
 }
 
+absl::StatusOr<FoundFiles> ScanDirectory(FileSystem& files,
+                                         const std::string& directory,
+                                         const ManifestState* manifest) {
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(directory));
+  if (manifest == nullptr) return SortOutFiles(files, directory, names);
+  return SortOutFiles(files, directory, names, *manifest, /*is_whole=*/true);
+}
+
 absl::StatusOr<std::vector<uint64_t>> ListNeededLogs(
     FileSystem& files, const std::string& directory,
     const ManifestState& manifest) {
@@ -273,10 +322,7 @@ absl::StatusOr<std::vector<uint64_t>> ListNeededLogs(
   LISSOM_ASSIGN_OR_RETURN(
       const FoundFiles found,
       SortOutFiles(files, directory, names, manifest, /*is_whole=*/true));
-  std::vector<uint64_t> logs;
-  logs.reserve(found.own.size());
-  for (const FoundFile& log : found.own) logs.push_back(log.number);
-  return logs;
+  return found.NeededLogs();
 }
 
 }  // namespace lissom

@@ -1,8 +1,10 @@
-// Tells the files of a database from those of a user that have such a name,
-// like 20270102.log. Whatever removes, moves or replays the files that it finds
-// in a directory asks here. These functions only read.
+// Classifies the files in a directory. A file with a name that the database
+// could have given it, like 20270102.log, is either the database's own or
+// foreign, and an own file is either needed or obsolete. Whatever removes,
+// moves or replays the files that it finds acts on this result. These functions
+// only read.
 //
-// A log, manifest, table or blob file is the database's own if the manifest
+// A WAL, manifest, table or blob file is the database's own if the manifest
 // names it, or if the database can have written both its bytes and its number.
 // The less its bytes say, the closer its number must be to the file counter.
 // A file of SstFileWriter that the manifest does not name is the database's
@@ -43,24 +45,34 @@ enum class FileEvidence {
 struct FoundFile : ParsedFileName {
   std::string name;
   FileEvidence evidence = FileEvidence::kProof;
+  bool is_needed = true;     // By the manifest that the caller has given.
   absl::Status unread = {};  // With an error here it must not be removed.
   FileId id = {};            // All zeros unless it was read from the file.
 };
 
-// The files whose names ParseFileName knows, by ascending numbers.
 struct FoundFiles {
+  // These two are sorted by number.
   std::vector<FoundFile> own;
   std::vector<FoundFile> foreign;
+  std::vector<std::string> other_names;  // Unknown to ParseFileName.
   uint64_t next_number = 0;    // Above all that the database has used.
   bool has_all_named = false;  // No file of the manifest is gone.
 
+  // Returns the numbers of the WALs to replay, ascending.
+  std::vector<uint64_t> NeededLogs() const;
   // Keeps `state` from giving out the number of any of these files.
   void ReserveNumbers(ManifestState& state) const;
   // Says that the foreign files are left alone. Requires: there is one.
   std::string DescribeForeign() const;
 };
 
-// Sorts out `names`, which are in `directory`. `known` is what can be read of
+// Classifies all files in the directory. `manifest` is null if there is none,
+// or if it cannot be read.
+absl::StatusOr<FoundFiles> ScanDirectory(FileSystem& files,
+                                         const std::string& directory,
+                                         const ManifestState* manifest);
+
+// Classifies `names`, which are in `directory`. `known` is what can be read of
 // the manifest. Unless it `is_whole`, the files show how far the counter got,
 // and unless it `has_marks`, files of SstFileWriter count as ingested tables.
 absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
@@ -68,12 +80,12 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::vector<std::string>& names,
                                         const ManifestState& known,
                                         bool is_whole, bool has_marks = true);
-// The same without a manifest.
+// Classifies `names` without a manifest.
 absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::string& directory,
                                         const std::vector<std::string>& names);
 
-// Returns the numbers of the logs to replay, ascending.
+// Returns NeededLogs, and examines no other files.
 absl::StatusOr<std::vector<uint64_t>> ListNeededLogs(
     FileSystem& files, const std::string& directory,
     const ManifestState& manifest);

@@ -184,19 +184,9 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps,
   LISSOM_RETURN_IF_ERROR(
       CheckDataFiles(file_system, directory, state.manifest, deps.threads));
 
-  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                          file_system.ListDirectory(directory));
   LISSOM_ASSIGN_OR_RETURN(
-      state.files, SortOutFiles(file_system, directory, names, state.manifest,
-                                /*is_whole=*/true));
+      state.files, ScanDirectory(file_system, directory, &state.manifest));
   state.files.ReserveNumbers(state.manifest);
-  std::vector<uint64_t> logs;
-  for (const FoundFile& file : state.files.own) {
-    if (file.type == FileType::kWal &&
-        file.number >= state.manifest.min_log_number) {
-      logs.push_back(file.number);
-    }
-  }
 
   // ReplayLogs gets a copy, because the Replayer changes state.manifest.
   const ManifestState manifest = state.manifest;
@@ -207,7 +197,7 @@ absl::StatusOr<RecoveredState> Recover(const RecoveryDeps& deps,
                          .directory = directory,
                          .mode = deps.mode,
                          .manifest = manifest,
-                         .present = std::move(logs)},
+                         .present = state.files.NeededLogs()},
                         [&](std::string_view batch, SequenceNumber first) {
                           return replayer.Apply(batch, first);
                         })));

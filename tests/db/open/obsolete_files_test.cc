@@ -1,13 +1,16 @@
 // Which files of a directory may go, and which never: a mistake here deletes
 // somebody's data.
-#include "db/open/obsolete_files.h"
-
 #include <algorithm>
+#include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "db/filename.h"
+#include "db/open/own_files.h"
 #include "gtest/gtest.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -15,6 +18,32 @@ namespace lissom::obsolete_files_test {
 namespace {
 
 using Names = std::vector<std::string>;
+
+struct NeededFiles {
+  std::set<uint64_t> tables = {};
+  uint64_t min_log_number = 0;
+  uint64_t manifest_number = 0;
+};
+
+// Returns the database's own files that it does not need, in the order of
+// `listing`. All files count as empty, as if a crash had left them.
+Names ObsoleteFiles(Names listing, const NeededFiles& needed) {
+  ManifestState manifest;
+  manifest.min_log_number = needed.min_log_number;
+  manifest.manifest_number = needed.manifest_number;
+  for (const uint64_t number : needed.tables) {
+    manifest.tables.emplace_back().table.number = number;
+  }
+  MemoryFileSystem files;
+  EXPECT_OK(files.CreateDirectory("/db"));
+  const FoundFiles found =
+      SortOutFiles(files, "/db", listing, manifest, /*is_whole=*/true).value();
+  std::erase_if(listing, [&](const std::string& name) {
+    const auto file = std::ranges::find(found.own, name, &FoundFile::name);
+    return file == found.own.end() || file->is_needed;
+  });
+  return listing;
+}
 
 const NeededFiles kNeeded{
     .tables = {12, 1234567}, .min_log_number = 20, .manifest_number = 19};
@@ -102,7 +131,7 @@ TEST(ObsoleteFiles, IsTheDifferenceOfTheSets) {
     }
     Names listing;
     Names expected;
-    for (uint64_t n = 0; n < 40; ++n) {
+    for (uint64_t n = 1; n <= 40; ++n) {
       const std::string table = TableFileName("d", n).substr(2);
       const std::string log = WalFileName("d", n).substr(2);
       const std::string manifest = ManifestFileName("d", n).substr(2);
