@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/backup/checkpoint.h"
 #include "db/batch/batch_format.h"
 #include "db/bindings.h"
 #include "db/control/submitter.h"
@@ -592,7 +593,7 @@ absl::Status DB::VerifyChecksums() {
 absl::StatusOr<uint64_t> DB::CreateCheckpoint(const CheckpointOptions& options,
                                               const std::string& path) {
   return Forward(*impl_,
-                 [&] { return impl_->CreateCheckpoint(options, path); });
+                 [&] { return CreateCheckpointOf(*impl_, options, path); });
 }
 
 absl::StatusOr<std::vector<uint64_t>> DB::ApproximateSizes(

@@ -6,11 +6,9 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "db/backup/checkpoint.h"
 #include "db/core/db_metrics.h"
 #include "db/jobs/range_compaction.h"
 #include "db/metrics/properties.h"
-#include "db/open/paths.h"
 #include "db/read_only/update_feed.h"
 #include "db/write/queue_scope.h"
 #include "db/write/write_throttle.h"
@@ -349,28 +347,12 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
   return absl::OkStatus();
 }
 
-absl::StatusOr<uint64_t> DbImpl::CreateCheckpoint(
-    const CheckpointOptions& options, const std::string& given_path) {
-  if (closed()) return ClosedError();
-  const std::string path = WithoutTrailingSlashes(given_path);
-  // Check this before the flush: a call with wrong arguments changes nothing.
-  LISSOM_RETURN_IF_ERROR(
-      CheckCheckpointPath(*parts_.source->file_system, path));
-  std::vector<uint32_t> families;
-  for (const ColumnFamily& family : options.families) {
-    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
-    families.push_back(family.id());
-  }
-  LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
-  backpressure_.AwaitRoomToSeal(nullptr);
-  return checkpointer_.Create(path, families);
-}
-
-absl::Status DbImpl::Freeze(FrozenDbUser use) {
+absl::Status DbImpl::Freeze(const std::vector<uint32_t>& families,
+                            FrozenDbUser use) {
   if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
   backpressure_.AwaitRoomToSeal(nullptr);
-  return checkpointer_.Freeze(use);
+  return checkpointer_.Freeze(families, use);
 }
 
 absl::Status DbImpl::SetOptions(

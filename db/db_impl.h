@@ -91,8 +91,6 @@ class DbImpl final : public DbCore, private DbOwner {
                             std::optional<std::string_view> begin,
                             std::optional<std::string_view> end) override;
   absl::Status VerifyChecksums() override;
-  absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
-                                            const std::string& path) override;
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
   std::shared_ptr<Family> FindFamily(std::string_view name) override;
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
@@ -119,10 +117,14 @@ class DbImpl final : public DbCore, private DbOwner {
   absl::Status CatchUp() override;
   absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence) override;
-  absl::Status Freeze(FrozenDbUser use) override;
+  absl::Status Freeze(const std::vector<uint32_t>& families,
+                      FrozenDbUser use) override;
 
   Submitter* submitter() override { return &submitter_; }
   CommitClaims* commit_claims() override { return &commit_claims_; }
+  const std::shared_ptr<FileSystem>& file_system() const override {
+    return parts_.source->file_system;
+  }
   Logger& log() override { return *parts_.options.info_log; }
   const DbDeps& deps() const { return deps_; }  // For db/bindings.h.
   Ingester& ingester() { return ingester_; }    // For db/bindings.h.

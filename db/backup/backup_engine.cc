@@ -9,7 +9,6 @@
 #include "db/backup/frozen_db.h"
 #include "db/backup/stored_file_index.h"
 #include "db/core/db_core.h"
-#include "db/data_files/file_origin.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
 #include "util/error.h"
@@ -23,41 +22,26 @@
 namespace lissom {
 namespace {
 
-// Verifies the files of a backup, and copies them into the directory `path` of
-// `target`. Null: it only verifies.
-absl::Status ReadStoredTables(const BackupDirectory& directory,
-                              const BackupOptions& options,
-                              const BackupContent& content, FileSystem* target,
-                              const std::string& path) {
-  for (const StoredFile& its : content.files) {
-    const std::string stored = directory.TablePath(its.Name());
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::unique_ptr<RandomAccessFile> file,
-        directory.files()->OpenForRead(stored, kCheckpointIo));
-    std::unique_ptr<WritableFile> copy;
-    if (target != nullptr) {
-      LISSOM_ASSIGN_OR_RETURN(
-          copy, target->Create(its.data.PathIn(path), kCheckpointIo));
-    }
-    LISSOM_RETURN_IF_ERROR(CopyChecked(
-        {.file = *file, .path = stored, .table = its.data}, copy.get(),
-        [&options] { return CheckNotStopped(options); }));
-  }
-  return absl::OkStatus();
-}
-
-// Calls `use` with the content of a backup.
+// Lends `use` the backup with this id.
 absl::Status WithBackup(const BackupOptions& options, const std::string& path,
-                        uint64_t id,
-                        absl::FunctionRef<absl::Status(const BackupDirectory&,
-                                                       const BackupContent&)>
-                            use) {
+                        uint64_t id, FrozenDbUser use) {
   return Guarded([&] {
     const BackupDirectory directory(options.file_system, path);
-    const absl::StatusOr<BackupContent> content =
+    absl::StatusOr<BackupContent> content =
         ReadBackup(*options.file_system, directory.BackupPath(id), id);
-    return directory.Explain(
-        content.ok() ? use(directory, *content) : content.status(), id);
+    if (!content.ok()) return directory.Explain(content.status(), id);
+    FrozenDb db = {.source = FrozenDb::Source::kBackup,
+                   .file_system = options.file_system,
+                   .directory = directory.tables(),
+                   .state = std::move(content->state),
+                   .may_go_on = [&options] { return CheckNotStopped(options); },
+                   .random_seed = SystemSeed(),
+                   .options = std::move(content->options),
+                   .rocksdb_options = std::move(content->rocksdb_options)};
+    for (const StoredFile& stored : content->files) {
+      db.files.push_back({stored.data, directory.TablePath(stored.Name())});
+    }
+    return directory.Explain(use(db), id);
   });
 }
 
@@ -95,7 +79,7 @@ absl::StatusOr<BackupInfo> BackupEngine::CreateBackup(DB& db) {
         BackupDirectory(options_.file_system, path_).Lock());
     BackupInfo info;
     LISSOM_RETURN_IF_ERROR(
-        core->Freeze([&](const FrozenDb& frozen) -> absl::Status {
+        core->Freeze({}, [&](const FrozenDb& frozen) -> absl::Status {
           LISSOM_ASSIGN_OR_RETURN(info,
                                   WriteBackup(directory, options_, frozen));
           return absl::OkStatus();
@@ -116,42 +100,28 @@ absl::StatusOr<uint64_t> BackupEngine::NewestBackup() const {
 
 absl::Status BackupEngine::VerifyBackup(uint64_t id) const {
   return WithBackup(
-      options_, path_, id,
-      [this](const BackupDirectory& directory, const BackupContent& content) {
-        return ReadStoredTables(directory, options_, content, nullptr, "");
+      options_, path_, id, [](const FrozenDb& db) -> absl::Status {
+        for (const FrozenDb::File& stored : db.files) {
+          LISSOM_ASSIGN_OR_RETURN(const auto file, db.Open(stored));
+          LISSOM_RETURN_IF_ERROR(CopyChecked({*file, stored.path, stored.data},
+                                             /*copy=*/nullptr, db.may_go_on));
+        }
+        return absl::OkStatus();
       });
 }
 
 absl::Status BackupEngine::RestoreBackup(
     uint64_t id, const std::string& path,
     const std::shared_ptr<FileSystem>& file_system) const {
-  const auto restore = [&](const BackupDirectory& directory,
-                           const BackupContent& content) -> absl::Status {
-    const std::shared_ptr<FileSystem> target =
-        file_system == nullptr ? options_.file_system
-                               : WithDescriptorRetries(file_system);
-    const std::string to = WithoutTrailingSlashes(path);
-    LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*target, to));
-    ManifestState without_tables = content.state;
-    without_tables.tables.clear();
-    const FileId random = Random(SystemSeed()).NextFileId();
-    return WriteCheckpoint({.files = target,
-                            .source = path_,
-                            .id = NewIdFor(content.state.database_id, random),
-                            .cancelled = [] { return false; },
-                            .add_tables =
-                                [&](const std::shared_ptr<FileSystem>& files,
-                                    ManifestState& state) {
-                                  state.tables = content.state.tables;
-                                  return ReadStoredTables(directory, options_,
-                                                          content, files.get(),
-                                                          to);
-                                },
-                            .options = content.options,
-                            .rocksdb_options = content.rocksdb_options},
-                           std::move(without_tables), to);
-  };
-  return WithBackup(options_, path_, id, restore);
+  return WithBackup(
+      options_, path_, id, [&](const FrozenDb& db) -> absl::Status {
+        const std::shared_ptr<FileSystem> target =
+            file_system == nullptr ? options_.file_system
+                                   : WithDescriptorRetries(file_system);
+        const std::string to = WithoutTrailingSlashes(path);
+        LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*target, to));
+        return WriteCheckpoint(db, target, to);
+      });
 }
 
 absl::Status BackupEngine::DeleteBackup(uint64_t id) {

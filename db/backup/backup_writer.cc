@@ -52,7 +52,9 @@ class BackupWriter {
     content_.rocksdb_options = db_.rocksdb_options;
     ManifestState& state = content_.state;
     state = db_.state;
-    LISSOM_RETURN_IF_ERROR(StoreAll());
+    for (const FrozenDb::File& file : db_.files) {
+      LISSOM_RETURN_IF_ERROR(Store(file));
+    }
     if (db_.add_tables != nullptr) {
       LISSOM_RETURN_IF_ERROR(
           db_.add_tables(directory_.files(), directory_.tables(), state));
@@ -70,33 +72,20 @@ class BackupWriter {
   }
 
   absl::Status MayGoOn() const {
-    return db_.cancelled() ? ClosedError() : CheckNotStopped(options_);
-  }
-
-  // Files that another process may remove come first.
-  absl::Status StoreAll() {
-    const std::vector<DataFile> all = DataFilesOf(db_.state.tables);
-    for (const bool may_vanish : {true, false}) {
-      for (const DataFile& data : all) {
-        if ((db_.may_vanish != nullptr && db_.may_vanish(data)) == may_vanish) {
-          LISSOM_RETURN_IF_ERROR(Store(data));
-        }
-      }
-    }
-    return absl::OkStatus();
+    LISSOM_RETURN_IF_ERROR(db_.may_go_on());
+    return CheckNotStopped(options_);
   }
 
   // Stores a file of the database, unless it is there already.
-  absl::Status Store(const DataFile& data) {
+  absl::Status Store(const FrozenDb::File& from) {
     LISSOM_RETURN_IF_ERROR(MayGoOn());
-    const std::string path = data.PathIn(db_.directory);
-    const auto opened = db_.open(data);
+    const DataFile& data = from.data;
+    const auto opened = db_.Open(from);
     // A writer has removed the file. The next attempt uses what this one has
     // copied, or a large database might never get a backup.
     if (absl::IsUnavailable(opened.status())) added_.clear();
     LISSOM_RETURN_IF_ERROR(opened.status());
-    const std::shared_ptr<const RandomAccessFile>& file = *opened;
-    const TableToCopy source = {.file = *file, .path = path, .table = data};
+    const TableToCopy source = {**opened, from.path, data};
     LISSOM_ASSIGN_OR_RETURN(const uint64_t hash, HashOfEnds(source));
     hashes_[data.number] = hash;
     absl::Status stored = CheckStored({data, hash});
@@ -109,7 +98,7 @@ class BackupWriter {
     return GiveName(directory_.TemporaryPath(), {data, hash});
   }
 
-  // kDataLoss: the file is not stored, or is damaged.
+  // kDataLoss: the file is not stored, or is corrupt.
   absl::Status CheckStored(const StoredFile& its) {
     const std::string path = directory_.TablePath(its.Name());
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,

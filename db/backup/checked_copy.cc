@@ -5,7 +5,6 @@
 #include <string_view>
 #include <vector>
 
-#include "db/backup/checkpoint.h"
 #include "db/data_files/blob_format.h"
 #include "table/format/format.h"
 #include "table/table_layout.h"
@@ -138,6 +137,36 @@ absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
   if (copy == nullptr) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
   return copy->Close();
+}
+
+absl::Status CopyUnchecked(const RandomAccessFile& file,
+                           const std::string& from, uint64_t size,
+                           FileSystem& files, const std::string& to,
+                           const std::function<bool()>& cancelled) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
+                          files.Create(to, kCheckpointIo));
+  std::string buffer(std::min(size, kCopyStepBytes), '\0');
+  while (copy->size() < size) {
+    if (cancelled()) return ClosedError();
+    const uint64_t at = copy->size();
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string_view bytes,
+        file.Read(at, std::min<uint64_t>(size - at, buffer.size()),
+                  buffer.data(), kCheckpointIo));
+    if (bytes.empty()) return CorruptionError(from, at, "file is truncated");
+    LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
+  }
+  LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
+  return copy->Close();
+}
+
+absl::Status CheckIdentity(FileSystem& files, const std::string& path,
+                           const DataFile& data) {
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          files.OpenForRead(path, kCheckpointIo));
+  const TableToCopy found = {.file = *file, .path = path, .table = data};
+  return data.is_blob ? CheckBlobIdentity(BlobSourceOf(found))
+                      : LayoutOf(found).status();
 }
 
 absl::StatusOr<uint64_t> HashOfEnds(const TableToCopy& from) {

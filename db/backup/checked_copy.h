@@ -7,6 +7,7 @@
 #define LISSOM_DB_BACKUP_CHECKED_COPY_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
 
 #include "absl/functional/function_ref.h"
@@ -17,6 +18,10 @@
 
 namespace lissom {
 
+inline constexpr IoContext kCheckpointIo = {
+    .kind = IoContext::Kind::kTable,
+    .priority = IoContext::Priority::kCompaction};
+
 struct TableToCopy {
   const RandomAccessFile& file;
   const std::string& path;  // For errors.
@@ -25,10 +30,22 @@ struct TableToCopy {
 
 // Appends the table to `copy`, and syncs and closes that. Null: it only
 // verifies. Calls `may_go_on` for each MiB, and stops with its error.
-// kDataLoss: the file is damaged, or is another table. Memory: a MiB and the
+// kDataLoss: the file is corrupt, or is another table. Memory: a MiB and the
 // largest block.
 absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
                          absl::FunctionRef<absl::Status()> may_go_on);
+
+// Creates the file `to` with the first `size` bytes of `file`, and syncs it. It
+// is for files that the caller verifies afterwards, or that may be corrupt.
+// `from` is the name of `file` in errors.
+absl::Status CopyUnchecked(const RandomAccessFile& file,
+                           const std::string& from, uint64_t size,
+                           FileSystem& files, const std::string& to,
+                           const std::function<bool()>& cancelled);
+
+// kDataLoss: the file at `path` does not have the size and the id of `data`.
+absl::Status CheckIdentity(FileSystem& files, const std::string& path,
+                           const DataFile& data);
 
 // Returns a hash of the first and the last bytes of the table. kDataLoss: the
 // file has another size.

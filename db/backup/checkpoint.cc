@@ -9,10 +9,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/backup/checked_copy.h"
 #include "db/backup/rocksdb_options_file.h"
+#include "db/core/db_core.h"
+#include "db/data_files/file_origin.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
-#include "db/open/data_files.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
 #include "db/open/paths.h"
@@ -20,7 +22,9 @@
 #include "db/read/reader.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/hash.h"
 #include "util/os/empty_directory.h"
+#include "util/quiet_log.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -66,10 +70,11 @@ std::string OptionsOfFamiliesIn(const ManifestState& state,
 
 class CheckpointWriter {
  public:
-  CheckpointWriter(const CheckpointDeps& deps, ManifestState state,
+  CheckpointWriter(const FrozenDb& db, std::shared_ptr<FileSystem> files,
                    const std::string& path)
-      : deps_(deps), files_(deps.files), path_(path), state_(std::move(state)) {
-    state_.database_id = deps.id;
+      : db_(db), files_(std::move(files)), path_(path), state_(db.state) {
+    state_.database_id = NewIdFor(
+        state_.database_id, Random(Hash64(path, db.random_seed)).NextFileId());
     state_.manifest_number = state_.next_file_number++;
     LeaveOutLogs(state_);
   }
@@ -79,7 +84,7 @@ class CheckpointWriter {
     absl::Status status = Guarded([this] { return Fill(); });
     if (status.ok()) return status;
     // If some of the files cannot be removed, the rest must not look like a
-    // damaged database.
+    // corrupt database.
     if (is_unmarked_) Quietly([this] { MarkUnfinished().IgnoreError(); });
     Quietly([this] {
       // What cannot be removed now can be destroyed later.
@@ -126,12 +131,12 @@ class CheckpointWriter {
     LISSOM_RETURN_IF_ERROR(MarkUnfinished());
     LISSOM_RETURN_IF_ERROR(SyncNameOf(*files_, path_));
     LISSOM_SYNC_POINT("Checkpoint:BeforeTables");
-    for (const DataFile& file : DataFilesOf(state_.tables)) {
-      if (deps_.cancelled()) return ClosedError();
+    for (const FrozenDb::File& file : db_.files) {
+      LISSOM_RETURN_IF_ERROR(db_.may_go_on());
       LISSOM_RETURN_IF_ERROR(AddFile(file));
     }
-    if (deps_.add_tables != nullptr) {
-      LISSOM_RETURN_IF_ERROR(deps_.add_tables(files_, state_));
+    if (db_.add_tables != nullptr) {
+      LISSOM_RETURN_IF_ERROR(db_.add_tables(files_, path_, state_));
     }
     LISSOM_RETURN_IF_ERROR(AddOptions());
     LISSOM_RETURN_IF_ERROR(WriteManifest());
@@ -165,26 +170,47 @@ class CheckpointWriter {
 
   // Users edit these files, so they are never links to those of the source.
   absl::Status AddOptions() {
-    if (!deps_.options.empty()) {
+    if (!db_.options.empty()) {
       LISSOM_RETURN_IF_ERROR(WriteSavedText(
-          *files_, path_, OptionsOfFamiliesIn(state_, deps_.options)));
+          *files_, path_, OptionsOfFamiliesIn(state_, db_.options)));
     }
-    if (!deps_.rocksdb_options.has_value()) return absl::OkStatus();
-    return WriteRocksDbOptions(*files_, path_, *deps_.rocksdb_options);
+    if (!db_.rocksdb_options.has_value()) return absl::OkStatus();
+    return WriteRocksDbOptions(*files_, path_, *db_.rocksdb_options);
   }
 
   absl::Status MarkUnfinished() {
     return MarkUnfinishedCheckpoint(*files_, path_);
   }
 
-  absl::Status AddFile(const DataFile& data) {
-    const std::string from = data.PathIn(deps_.source);
-    const std::string to = data.PathIn(path_);
-    absl::Status linked = files_->LinkFile(from, to, kCheckpointIo);
-    if (!IsLinkImpossible(linked)) return linked;
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
-                            files_->OpenForRead(from, kCheckpointIo));
-    return CopyTable(*file, from, data.size, *files_, to, deps_.cancelled);
+  absl::Status AddFile(const FrozenDb::File& from) {
+    const std::string to = from.data.PathIn(path_);
+    LISSOM_ASSIGN_OR_RETURN(const bool is_linked, Link(from, to));
+    if (is_linked) return absl::OkStatus();
+    LISSOM_ASSIGN_OR_RETURN(const auto file, db_.Open(from));
+    LISSOM_ASSIGN_OR_RETURN(const auto copy, files_->Create(to, kCheckpointIo));
+    return CopyChecked({.file = *file, .path = from.path, .table = from.data},
+                       copy.get(), db_.may_go_on);
+  }
+
+  // False: there is no link, so the file must be copied.
+  absl::StatusOr<bool> Link(const FrozenDb::File& from, const std::string& to) {
+    if (db_.source == FrozenDb::Source::kBackup) return false;
+    const bool may_vanish = db_.source == FrozenDb::Source::kReadOnly;
+    absl::Status status = files_->LinkFile(from.path, to, kCheckpointIo);
+    if (IsLinkImpossible(status) || (may_vanish && IsMissingFile(status))) {
+      return false;
+    }
+    LISSOM_RETURN_IF_ERROR(status);
+    if (!may_vanish) return true;
+    // No lock says that the name still stood for the same file.
+    status = CheckIdentity(*files_, to, from.data);
+    if (!status.ok() && !absl::IsDataLoss(status)) return status;
+    // The writer may trim a table as soon as it has removed its name.
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo name,
+                            files_->GetFileInfo(from.path));
+    if (status.ok() && name.type != FileInfo::Type::kAbsent) return true;
+    LISSOM_RETURN_IF_ERROR(files_->RemoveFile(to, kCheckpointIo));
+    return false;
   }
 
   absl::Status WriteManifest() {
@@ -195,12 +221,12 @@ class CheckpointWriter {
     LISSOM_ASSIGN_OR_RETURN(
         const std::unique_ptr<ManifestWriter> manifest,
         ManifestWriter::Create(*files_, path_, state_.manifest_number,
-                               Random(deps_.id.low).NextFileId()));
+                               Random(state_.database_id.low).NextFileId()));
     LISSOM_RETURN_IF_ERROR(manifest->Append(record));
     return manifest->Close();
   }
 
-  const CheckpointDeps& deps_;
+  const FrozenDb& db_;
   std::shared_ptr<FileSystem> files_;
   const std::string& path_;
   ManifestState state_;  // Of the new database.
@@ -280,30 +306,35 @@ absl::Status SyncNameOf(FileSystem& files, const std::string& path) {
   return (opened == nullptr ? files : *opened).SyncDirectory(ParentOf(path));
 }
 
-absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
-                       uint64_t size, FileSystem& files, const std::string& to,
-                       const std::function<bool()>& cancelled) {
-  constexpr uint64_t kStepBytes = uint64_t{1} << 20;
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
-                          files.Create(to, kCheckpointIo));
-  std::string buffer(std::min(size, kStepBytes), '\0');
-  while (copy->size() < size) {
-    if (cancelled()) return ClosedError();
-    const uint64_t at = copy->size();
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::string_view bytes,
-        table.Read(at, std::min<uint64_t>(size - at, buffer.size()),
-                   buffer.data(), kCheckpointIo));
-    if (bytes.empty()) return CorruptionError(from, at, "file is truncated");
-    LISSOM_RETURN_IF_ERROR(copy->Append({&bytes, 1}, kCheckpointIo));
-  }
-  LISSOM_RETURN_IF_ERROR(copy->Sync(kCheckpointIo));
-  return copy->Close();
+absl::Status WriteCheckpoint(const FrozenDb& db,
+                             std::shared_ptr<FileSystem> files,
+                             const std::string& path) {
+  return CheckpointWriter(db, std::move(files), path).Write();
 }
 
-absl::Status WriteCheckpoint(const CheckpointDeps& deps, ManifestState state,
-                             const std::string& path) {
-  return CheckpointWriter(deps, std::move(state), path).Write();
+absl::StatusOr<uint64_t> CreateCheckpointOf(DbCore& db,
+                                            const CheckpointOptions& options,
+                                            const std::string& path) {
+  if (db.closed()) return ClosedError();
+  const std::string to = WithoutTrailingSlashes(path);
+  // Check this before the flush: a call with wrong arguments changes nothing.
+  LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*db.file_system(), to));
+  std::vector<uint32_t> families;
+  for (const ColumnFamily& family : options.families) {
+    LISSOM_RETURN_IF_ERROR(db.UseFamily(family).status());
+    families.push_back(family.id());
+  }
+  SequenceNumber last = 0;
+  LISSOM_RETURN_IF_ERROR(
+      db.Freeze(families, [&](const FrozenDb& frozen) -> absl::Status {
+        LISSOM_RETURN_IF_ERROR(WriteCheckpoint(frozen, db.file_system(), to));
+        last = frozen.state.flushed_sequence;
+        LogQuietly(db.log(), LogLevel::kInfo, "created a checkpoint in ", to,
+                   ": ", frozen.state.tables.size(),
+                   " tables, last sequence number ", last);
+        return absl::OkStatus();
+      }));
+  return last;
 }
 
 }  // namespace lissom

@@ -1,7 +1,6 @@
-// WriteCheckpoint makes a second database out of the tables of an open one, for
-// DB::CreateCheckpoint. It gives each table a second name, a hard link. If the
-// system cannot link a table, it copies the table. The blob files of these
-// tables are treated in the same way.
+// WriteCheckpoint makes a new database out of a FrozenDb, for a checkpoint or a
+// restore. It gives each table and blob file a second name, a hard link. If it
+// cannot link a file, it copies the file and verifies its checksums.
 //
 //   directory, LOCK, the marks "unfinished"     sync: directory, its parent
 //   tables, options, manifest, empty CURRENT    sync: options, manifest,
@@ -21,36 +20,25 @@
 #define LISSOM_DB_BACKUP_CHECKPOINT_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "db/backup/frozen_db.h"
 #include "db/version/manifest.h"
+#include "lissom/db.h"
 #include "lissom/file_system.h"
 
 namespace lissom {
 
-inline constexpr IoContext kCheckpointIo = {
-    .kind = IoContext::Kind::kTable,
-    .priority = IoContext::Priority::kCompaction};
+class DbCore;
 
-struct CheckpointDeps {  // Everything that making a checkpoint may touch.
-  std::shared_ptr<FileSystem> files;
-  const std::string& source;  // The directory that has the tables.
-  FileId id;                  // Of the new database.
-  // If this returns true, the call ends with kCancelled.
-  std::function<bool()> cancelled;
-  // Puts more tables into the new directory, with these files, and adds them to
-  // the state. Their bytes must be durable. May be null.
-  std::function<absl::Status(const std::shared_ptr<FileSystem>&,
-                             ManifestState&)>
-      add_tables = nullptr;
-  std::string options = {};  // The text for the file OPTIONS. Empty: none.
-  std::optional<std::string> rocksdb_options = {};  // See ReadRocksDbOptions.
-};
+// Implements DB::CreateCheckpoint.
+absl::StatusOr<uint64_t> CreateCheckpointOf(DbCore& db,
+                                            const CheckpointOptions& options,
+                                            const std::string& path);
 
 // OK if a checkpoint can be made in `path`: it does not exist, or is an empty
 // directory. For the errors see DB::CreateCheckpoint.
@@ -69,20 +57,12 @@ void LeaveOutLogs(ManifestState& state);
 // Makes the name of the directory `path` durable.
 absl::Status SyncNameOf(FileSystem& files, const std::string& path);
 
-// Creates the file `to` with the first `size` bytes of `table`, and syncs it.
-// `from` is the name of the table in errors.
-absl::Status CopyTable(const RandomAccessFile& table, const std::string& from,
-                       uint64_t size, FileSystem& files, const std::string& to,
-                       const std::function<bool()>& cancelled);
-
-// Makes a database in `path` with the tables of `state`. It has the changes up
-// to state.flushed_sequence. After an error nothing is left in `path`. If that
-// is not possible, an unfinished checkpoint is left. kFailedPrecondition: the
-// directory was removed or replaced during the call. What is there now stays as
-// it is.
-// Requires: the tables have all these changes, and no later ones. Their files
-// exist until the call returns.
-absl::Status WriteCheckpoint(const CheckpointDeps& deps, ManifestState state,
+// Makes a database with the content of `db` in the directory `path` of `files`.
+// After an error nothing is left in `path`. If that is not possible, an
+// unfinished checkpoint is left. kFailedPrecondition: the directory was removed
+// or replaced during the call. What is there now stays as it is.
+absl::Status WriteCheckpoint(const FrozenDb& db,
+                             std::shared_ptr<FileSystem> files,
                              const std::string& path);
 
 }  // namespace lissom

@@ -1,67 +1,54 @@
 #include "db/backup/checkpointer.h"
 
-#include <optional>
-#include <utility>
-
 #include "db/backup/checkpoint.h"
 #include "db/backup/rocksdb_options_file.h"
 #include "util/error.h"
 #include "util/guarded.h"
-#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
 
-absl::StatusOr<uint64_t> Checkpointer::Create(
-    const std::string& path, const std::vector<uint32_t>& families) {
-  return WithTables(families, [&](ManifestState state, std::string options) {
-    return CheckpointTables(std::move(state), std::move(options), path);
-  });
-}
-
-absl::Status Checkpointer::Freeze(FrozenDbUser use) {
-  const TableSource& source = deps_.source;
-  const auto open = [&source](const DataFile& data) {
-    return source.file_system->OpenForRead(data.PathIn(source.directory),
-                                           kCheckpointIo);
-  };
-  const auto lend = [&](ManifestState state,
-                        std::string options) -> absl::Status {
-    LISSOM_ASSIGN_OR_RETURN(
-        std::optional<std::string> rocksdb_options,
-        ReadRocksDbOptions(*source.file_system, source.directory));
-    return use({.state = std::move(state),
-                .directory = source.directory,
-                .open = open,
-                .cancelled = [this] { return deps_.families.closed(); },
-                .options = std::move(options),
-                .rocksdb_options = std::move(rocksdb_options)});
-  };
-  return WithTables({}, lend).status();
-}
-
-absl::StatusOr<uint64_t> Checkpointer::WithTables(
-    const std::vector<uint32_t>& families,
-    absl::FunctionRef<absl::Status(ManifestState, std::string options)> use) {
+absl::Status Checkpointer::Freeze(const std::vector<uint32_t>& families,
+                                  FrozenDbUser use) {
   Options options;
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Pin> pin,
                           FlushAndPin(&options));
-  ManifestState state = pin->tables->state;
-  // The tables have all changes up to here, so no log is needed.
-  state.flushed_sequence = pin->sequence;
-  LISSOM_RETURN_IF_ERROR(KeepFamilies(families, state));
   if (!deps_.state.BeginFileWork()) return ClosedError();
-  absl::Status status =
-      Guarded([&] { return use(std::move(state), options.ToText()); });
-  // Compactions may have replaced tables meanwhile that only the checkpoint has
-  // kept.
-  const SequenceNumber sequence = pin->sequence;
+  absl::Status status = Guarded([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(const FrozenDb db,
+                            FrozenAt(*pin, options, families));
+    return use(db);
+  });
+  // Compactions may have replaced tables meanwhile that only the pin has kept.
   pin->tables.reset();
   deps_.cleaner.DeleteObsoleteFiles();
   deps_.state.EndFileWork();
-  if (!status.ok()) return status;
-  return sequence;
+  return status;
+}
+
+absl::StatusOr<FrozenDb> Checkpointer::FrozenAt(
+    const Pin& pin, const Options& options,
+    const std::vector<uint32_t>& families) {
+  LISSOM_RETURN_IF_ERROR(deps_.lock->CheckInPlace());
+  const auto may_go_on = [this] {
+    return deps_.families.closed() ? ClosedError() : absl::OkStatus();
+  };
+  FrozenDb db = {.file_system = deps_.source.file_system,
+                 .directory = deps_.source.directory,
+                 .state = pin.tables->state,
+                 .may_go_on = may_go_on,
+                 .random_seed = deps_.versions.NewFileId().high,
+                 .options = options.ToText()};
+  // The tables have all changes up to here, so no WAL is needed.
+  db.state.flushed_sequence = pin.sequence;
+  LISSOM_RETURN_IF_ERROR(KeepFamilies(families, db.state));
+  for (const DataFile& data : DataFilesOf(db.state.tables)) {
+    db.files.push_back({data, data.PathIn(db.directory)});
+  }
+  LISSOM_ASSIGN_OR_RETURN(db.rocksdb_options,
+                          ReadRocksDbOptions(*db.file_system, db.directory));
+  return db;
 }
 
 absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
@@ -183,29 +170,6 @@ absl::Status Checkpointer::LeadWithoutPins(
     });
   }
   return status;
-}
-
-absl::Status Checkpointer::CheckpointTables(ManifestState state,
-                                            std::string options,
-                                            const std::string& path) {
-  LISSOM_RETURN_IF_ERROR(deps_.lock->CheckInPlace());
-  const size_t tables = state.tables.size();
-  const SequenceNumber sequence = state.flushed_sequence;
-  LISSOM_ASSIGN_OR_RETURN(
-      std::optional<std::string> rocksdb_options,
-      ReadRocksDbOptions(*deps_.source.file_system, deps_.source.directory));
-  LISSOM_RETURN_IF_ERROR(
-      WriteCheckpoint({.files = deps_.source.file_system,
-                       .source = deps_.source.directory,
-                       .id = deps_.versions.NewFileId(),
-                       .cancelled = [this] { return deps_.families.closed(); },
-                       .options = std::move(options),
-                       .rocksdb_options = std::move(rocksdb_options)},
-                      std::move(state), path));
-  LogQuietly(*deps_.options.info_log, LogLevel::kInfo,
-             "created a checkpoint in ", path, ": ", tables,
-             " tables, last sequence number ", sequence);
-  return absl::OkStatus();
 }
 
 void Checkpointer::NoteRestart(SequenceNumber sequence) {

@@ -1,8 +1,9 @@
-// Checkpointer makes checkpoints of an open database while writes go on. It has
-// the memtables flushed, pins the tables that the database has at that moment,
-// and keeps them until WriteCheckpoint has linked or copied them.
+// Checkpointer produces the FrozenDb of a writable database, for a checkpoint
+// or a backup, while writes continue. It has the memtables flushed, pins the
+// tables that the database has at that moment, and keeps them until the caller
+// has linked or copied them.
 //
-//   Create: seal --> wait --------------------------> WriteCheckpoint
+//   Freeze: seal --> wait --------------------------> use
 //   flush job:         +--> flush --> PinTables --+
 //
 // Invariant: the pinned tables have all changes up to the sequence of the
@@ -14,7 +15,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -36,12 +36,8 @@ class Checkpointer {
  public:
   explicit Checkpointer(const CheckpointerDeps& deps) : deps_(deps) {}
 
-  // Makes a checkpoint of the families with these ids, or of all if there are
-  // none. Returns its last sequence. For the errors see DB::CreateCheckpoint.
-  absl::StatusOr<uint64_t> Create(const std::string& path,
-                                  const std::vector<uint32_t>& families);
-  // Lends `use` the same state of all families, and returns its result.
-  absl::Status Freeze(FrozenDbUser use);
+  // Implements DbCore::Freeze.
+  absl::Status Freeze(const std::vector<uint32_t>& families, FrozenDbUser use);
 
   // Gives the checkpoints whose memtables are flushed their tables. Throws no
   // exception. Requires: no other thread is in this function.
@@ -64,18 +60,13 @@ class Checkpointer {
     absl::Status error;
   };
 
-  // Calls `use` with the state of this moment, whose tables stay meanwhile.
-  // Returns its last sequence.
-  absl::StatusOr<uint64_t> WithTables(
-      const std::vector<uint32_t>& families,
-      absl::FunctionRef<absl::Status(ManifestState, std::string options)> use);
   absl::StatusOr<std::shared_ptr<Pin>> FlushAndPin(Options* options);
+  absl::StatusOr<FrozenDb> FrozenAt(const Pin& pin, const Options& options,
+                                    const std::vector<uint32_t>& families);
   // If a change waits, waits until no checkpoint waits for a flush.
   void AwaitNoPins() LISSOM_DB_LOCKED;
   // Are all memtables flushed that have changes up to the sequence of `pin`?
   bool IsFlushed(const Pin& pin) const LISSOM_DB_LOCKED;
-  absl::Status CheckpointTables(ManifestState state, std::string options,
-                                const std::string& path);
 
   const CheckpointerDeps deps_;
   int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.

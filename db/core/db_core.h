@@ -121,8 +121,6 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
                                     std::optional<std::string_view> begin,
                                     std::optional<std::string_view> end) = 0;
   virtual absl::Status VerifyChecksums() = 0;
-  virtual absl::StatusOr<uint64_t> CreateCheckpoint(
-      const CheckpointOptions& options, const std::string& path) = 0;
   // Null: of all families.
   virtual Metrics GetMetrics(const Family* family) = 0;
   virtual absl::StatusOr<std::string> GetProperty(const Family* family,
@@ -144,10 +142,14 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::Status CatchUp() = 0;
   virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
       uint64_t sequence) = 0;
-  // Lends the state of this moment to `use`, for a backup.
+  // Lends `use` the present state of the column families with these ids, or of
+  // all if there are none, for a checkpoint or a backup. Returns its result.
   virtual absl::Status Freeze(
+      const std::vector<uint32_t>& families,
       absl::FunctionRef<absl::Status(const FrozenDb&)> use) = 0;
 
+  // It can write a checkpoint, even if the database is read-only.
+  virtual const std::shared_ptr<FileSystem>& file_system() const = 0;
   virtual Logger& log() = 0;
   // These two are null if the database is read-only.
   virtual Submitter* submitter() { return nullptr; }

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/backup/checkpoint.h"
+#include "db/backup/checked_copy.h"
 #include "db/compaction/part_runner.h"
 #include "db/data_files/ingest_mark.h"
 #include "db/data_files/table_check.h"
@@ -370,7 +370,7 @@ absl::Status StagedTables::Copy(const std::string& from, const std::string& to,
                           file_system_.OpenForRead(from, kCheckpointIo));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   LISSOM_RETURN_IF_ERROR(CheckFits(from, size));
-  return CopyTable(*file, from, size, *copies_, to, cancelled);
+  return CopyUnchecked(*file, from, size, *copies_, to, cancelled);
 }
 
 void StagedTables::RemoveSources() const {

@@ -147,18 +147,6 @@ void BesideWriterFiles::NoteTable(
   kept_.emplace(path, table);
 }
 
-std::shared_ptr<BesideWriterFiles> BesideWriterFiles::WithKeptTables(
-    const std::shared_ptr<BesideWriterFiles>& files,
-    const std::vector<std::string>& paths) {
-  auto fixed = std::make_shared<BesideWriterFiles>(files);
-  fixed->notes_tables_ = false;
-  for (const std::string& path : paths) {
-    fixed->held_.push_back(files->KeptTable(path));
-    fixed->NoteTable(path, fixed->held_.back());
-  }
-  return fixed;
-}
-
 absl::StatusOr<std::unique_ptr<RandomAccessFile>>
 BesideWriterFiles::OpenForRead(const std::string& path,
                                const IoContext& context) {
@@ -184,7 +172,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
                           DataFileNoun(path), "; reopen the database")),
                       {.kind = ErrorKind::kMissingFile, .file = path});
   }
-  if (context.kind == IoContext::Kind::kTable && notes_tables_) {
+  if (context.kind == IoContext::Kind::kTable) {
     std::shared_ptr<const RandomAccessFile> table = *std::move(file);
     NoteTable(path, table);
     return std::make_unique<SharedHandle>(std::move(table));

@@ -24,7 +24,6 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <vector>
 
 #include "lissom/file_system.h"
 #include "util/os/forwarding_file_system.h"
@@ -48,11 +47,6 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
   // the writer removes the table.
   std::shared_ptr<const RandomAccessFile> KeptTable(
       const std::string& path) const;
-  // Returns a file system like `files` whose KeptTable knows only these tables,
-  // whichever are opened later.
-  static std::shared_ptr<BesideWriterFiles> WithKeptTables(
-      const std::shared_ptr<BesideWriterFiles>& files,
-      const std::vector<std::string>& paths);
 
   // If a log was not frozen before, it is frozen only for the returned file.
   // kUnavailable (kMissingFile): a table is gone; the writer may have removed
@@ -68,9 +62,6 @@ class BesideWriterFiles final : public ReadOnlyFileSystem {
                  const std::shared_ptr<const RandomAccessFile>& table);
 
   std::map<std::string, std::shared_ptr<const FrozenFile>> frozen_;
-  // WithKeptTables sets these two.
-  bool notes_tables_ = true;
-  std::vector<std::shared_ptr<const RandomAccessFile>> held_;
   mutable Mutex mu_;  // No other lock is taken under it.
   std::multimap<std::string, std::weak_ptr<const RandomAccessFile>> kept_
       ABSL_GUARDED_BY(mu_);

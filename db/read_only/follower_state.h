@@ -41,26 +41,12 @@ struct UnreadableFamily {
   absl::Status reason;
 };
 
-// The state for a checkpoint or a backup. It is also the default family's tree.
-struct ReadOnlyState : ReadOnlyTree {
-  std::vector<ReadOnlyTree> families;  // By id, without the default one.
-  std::vector<UnreadableFamily> unreadable;
-  SequenceNumber last_sequence = 0;
-  std::shared_ptr<BesideWriterFiles> files;
-  ManifestState manifest;
-};
-
 class FollowerState final : public ShownState {
  public:
   SequenceNumber sequence() const override { return last_sequence; }
   const View* ViewOf(const TableSource& family) const override;
   // Null: there is no family with this id.
   const ShownTree* TreeOf(uint32_t family) const;
-
-  // Returns the state for a checkpoint or a backup: its memtables never change,
-  // and neither does the answer of KeptTable. Cost: it copies the memtables
-  // that are still growing.
-  ReadOnlyState ToCopy() const;
 
   SequenceNumber last_sequence = 0;
   std::shared_ptr<const ShownTrees> trees;

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "db/backup/checkpoint.h"
 #include "db/core/db_metrics.h"
 #include "db/metrics/properties.h"
 #include "db/open/beside_writer.h"
@@ -553,55 +552,20 @@ absl::Status ReadOnlyDb::VerifyFiles() {
   return absl::OkStatus();
 }
 
-absl::StatusOr<uint64_t> ReadOnlyDb::CreateCheckpoint(
-    const CheckpointOptions& options, const std::string& given_path) {
+absl::Status ReadOnlyDb::Freeze(const std::vector<uint32_t>& families,
+                                FrozenDbUser use) {
   if (closed()) return ClosedError();
-  const std::string path = WithoutTrailingSlashes(given_path);
-  LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*options_.file_system, path));
-  // First, so that it has every family that is not dropped afterwards.
-  const ReadOnlyState state = StateToCopy();
-  if (options.families.empty()) {
-    LISSOM_RETURN_IF_ERROR(CheckHasAll(state.unreadable));
-  }
-  std::vector<uint32_t> families;
-  for (const ColumnFamily& family : options.families) {
-    LISSOM_RETURN_IF_ERROR(UseFamily(family).status());
-    families.push_back(family.id());
-  }
-  LISSOM_RETURN_IF_ERROR(
-      WriteReadOnlyCheckpoint({.options = OptionsToCopy(),
-                               .state = state,
-                               .cancelled = [this] { return closed(); }},
-                              std::move(families), path));
-  return state.last_sequence;
-}
-
-absl::Status ReadOnlyDb::Freeze(
-    absl::FunctionRef<absl::Status(const FrozenDb&)> use) {
-  if (closed()) return ClosedError();
-  const ReadOnlyState state = StateToCopy();
-  LISSOM_RETURN_IF_ERROR(CheckHasAll(state.unreadable));
-  return FreezeReadOnly({.options = OptionsToCopy(),
-                         .state = state,
-                         .cancelled = [this] { return closed(); }},
-                        use);
-}
-
-Options ReadOnlyDb::OptionsToCopy() {
+  const Ref<const FollowerState> state = State();
+  if (families.empty()) LISSOM_RETURN_IF_ERROR(CheckHasAll(state->unreadable));
   Options options = options_;
-  for (const std::shared_ptr<Family>& family : OtherFamilies()) {
+  for (const std::shared_ptr<Family>& family : state->families->by_id) {
     options.column_families[family->name] = family->options;
   }
-  return options;
-}
-
-ReadOnlyState ReadOnlyDb::StateToCopy() const {
-  ReadOnlyState state = State()->ToCopy();
-  // What reads have taken for expired must not come back in the copy.
-  ExpiredTimes times = snapshots_->eras().current().Expired();
-  state.manifest.expired_time = times.oldest;
-  state.manifest.expiry_jumps = std::move(times.jumps);
-  return state;
+  return FreezeReadOnly({.options = options,
+                         .state = *state,
+                         .expired = snapshots_->eras().current().Expired(),
+                         .cancelled = [this] { return closed(); }},
+                        families, use);
 }
 
 }  // namespace lissom

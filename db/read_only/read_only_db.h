@@ -63,14 +63,13 @@ class ReadOnlyDb final : public DbCore {
   absl::Status CatchUp() override;
   absl::Status VerifyChecksums() override;
   absl::Status Freeze(
+      const std::vector<uint32_t>& families,
       absl::FunctionRef<absl::Status(const FrozenDb&)> use) override;
   absl::StatusOr<Options> GetOptions() override;
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) override;
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) override;
-  absl::StatusOr<uint64_t> CreateCheckpoint(const CheckpointOptions& options,
-                                            const std::string& path) override;
   Metrics GetMetrics(const Family* family) override;
   absl::StatusOr<std::string> GetProperty(const Family* family,
                                           std::string_view name) override;
@@ -121,14 +120,14 @@ class ReadOnlyDb final : public DbCore {
     return Refusal();
   }
 
+  const std::shared_ptr<FileSystem>& file_system() const override {
+    return options_.file_system;
+  }
   Logger& log() override { return *log_; }
 
  private:
   absl::Status Refusal() const;
   Ref<const FollowerState> State() const;
-  // For a checkpoint or a backup.
-  ReadOnlyState StateToCopy() const;
-  Options OptionsToCopy();  // These list all column families.
   std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree,
                                     const ColumnFamilyOptions& options);
   // Reads OPTIONS into `saved` when that is first needed.

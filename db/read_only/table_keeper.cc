@@ -100,8 +100,8 @@ absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
     if (absl::IsResourceExhausted(opened.status())) *may_open = false;
     // Other errors of a table are returned by the reads that need it.
     if (!opened.ok()) return pin;
-    return std::make_shared<const KeptVersion::Pin>(KeptVersion::Pin{
-        *std::move(opened), std::move(ticket), file.is_blob, owner});
+    return std::make_shared<const KeptVersion::Pin>(
+        KeptVersion::Pin{*std::move(opened), std::move(ticket), owner});
   }
   if (!is_new) return pin;
   const std::string path = file.PathIn(source.directory);

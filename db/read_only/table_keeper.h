@@ -31,7 +31,6 @@ struct KeptVersion {
   struct Pin {
     mutable TablePin pin;  // Nothing reads it. The first Close releases it.
     std::shared_ptr<const void> ticket;  // See TableKeeper::ticket_.
-    bool is_blob = false;
     // The TableFile or BlobFile that is pinned. Another TableFile stands for
     // the file after each step of a compaction.
     const void* owner = nullptr;

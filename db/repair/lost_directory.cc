@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "db/backup/checkpoint.h"
+#include "db/backup/checked_copy.h"
 #include "db/filename.h"
 #include "db/open/paths.h"
 #include "lissom/status.h"
@@ -163,9 +163,9 @@ absl::Status LostDirectory::Commit(const ManifestState& state,
   if (info.type == FileInfo::Type::kFile) {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> old,
                             files_.OpenForRead(current, {}));
-    LISSOM_RETURN_IF_ERROR(CopyTable(*old, current, info.size, files_,
-                                     NewPath() + "/CURRENT.old",
-                                     [] { return false; }));
+    LISSOM_RETURN_IF_ERROR(CopyUnchecked(*old, current, info.size, files_,
+                                         NewPath() + "/CURRENT.old",
+                                         [] { return false; }));
   }
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<ManifestWriter> manifest,
@@ -217,7 +217,7 @@ absl::Status LostDirectory::Copy(const std::string& from,
   const auto copy = [&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const auto file, files_.OpenForRead(from, {}));
     LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-    return CopyTable(*file, from, size, files_, temp, [] { return false; });
+    return CopyUnchecked(*file, from, size, files_, temp, [] { return false; });
   };
   // Leaves space for the small files that complete the repair.
   constexpr uint64_t kSlackBytes = uint64_t{1} << 20;

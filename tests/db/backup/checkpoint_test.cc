@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "db/data_files/file_origin.h"
 #include "db/filename.h"
 #include "db/files/guarded_files.h"
 #include "db/version/manifest.h"
@@ -21,6 +22,7 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
+#include "util/error.h"
 #include "util/os/forwarding_file_system.h"
 
 namespace lissom::checkpoint_test {
@@ -28,8 +30,6 @@ namespace {
 
 using absl::StatusCode;
 using ::testing::HasSubstr;
-
-constexpr FileId kId = {.high = 12, .low = 34};
 
 class CheckpointTest : public testing::Test {
  protected:
@@ -56,13 +56,20 @@ class CheckpointTest : public testing::Test {
     return *std::move(db);
   }
 
+  FrozenDb Frozen(bool cancelled = false) {
+    FrozenDb db = {.file_system = files_,
+                   .directory = "/db",
+                   .state = state_,
+                   .may_go_on = [cancelled] {
+                     return cancelled ? ClosedError() : absl::OkStatus();
+                   }};
+    for (const DataFile& data : DataFilesOf(state_.tables)) {
+      db.files.push_back({data, data.PathIn("/db")});
+    }
+    return db;
+  }
   absl::Status Write(bool cancelled = false) {
-    const std::string source = "/db";
-    return WriteCheckpoint({.files = files_,
-                            .source = source,
-                            .id = kId,
-                            .cancelled = [cancelled] { return cancelled; }},
-                           state_, "/copy");
+    return WriteCheckpoint(Frozen(cancelled), files_, "/copy");
   }
   FileInfo::Type TypeOf(const std::string& path) {
     return memory_->GetFileInfo(path)->type;
@@ -91,7 +98,8 @@ TEST_F(CheckpointTest, IsADatabaseOfItsOwnWithTheSameTables) {
   ASSERT_OK(copy);
   EXPECT_EQ(copy->tables, state_.tables);
   EXPECT_EQ(copy->comparator, state_.comparator);
-  EXPECT_EQ(copy->database_id, kId);
+  EXPECT_NE(copy->database_id, state_.database_id);
+  EXPECT_EQ(copy->database_id, NewIdFor(state_.database_id, copy->database_id));
   EXPECT_EQ(copy->last_sequence, state_.flushed_sequence);
   EXPECT_TRUE(copy->logs.empty());
   ExpectContents(*Open("/copy"));
@@ -117,6 +125,16 @@ TEST_F(CheckpointTest, ATableThatIsTooShortIsNotCopied) {
   EXPECT_TRUE(IsDataLoss(status)) << status;
   EXPECT_EQ(DetailOf(status)->file, path);
   EXPECT_EQ(DetailOf(status)->offset, 100u);
+  EXPECT_EQ(TypeOf("/copy"), FileInfo::Type::kAbsent);
+}
+
+TEST_F(CheckpointTest, ACorruptTableIsNotCopied) {
+  const std::string path = TableFileName("/db", state_.tables[0].table.number);
+  ASSERT_OK(memory_->FlipBit(path, 80));
+  files_->Arm({.op = FileOp::kLink, .sticky = true, .error_number = EXDEV});
+  const absl::Status status = Write();
+  ASSERT_TRUE(IsDataLoss(status)) << status;
+  EXPECT_EQ(DetailOf(status)->file, path);
   EXPECT_EQ(TypeOf("/copy"), FileInfo::Type::kAbsent);
 }
 
@@ -161,12 +179,7 @@ TEST_F(CheckpointTest, ItsNameIsSyncedOnItsOwnDisk) {
   const GuardedDirectory source =
       GuardDirectory(std::make_shared<OpeningFiles>(memory_, "/db", notes),
                      *memory_->LockFile("/db/LOCK"));
-  const std::string directory = "/db";
-  ASSERT_OK(WriteCheckpoint({.files = source.files,
-                             .source = directory,
-                             .id = kId,
-                             .cancelled = [] { return false; }},
-                            state_, "/copy"));
+  ASSERT_OK(WriteCheckpoint(Frozen(), source.files, "/copy"));
   EXPECT_THAT(notes, ::testing::ElementsAre("/copy"));
 }
 

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "db/backup/checkpoint.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/db_parts.h"
@@ -21,9 +22,10 @@ TEST(Checkpointer, HasTheChangesBeforeTheCallAndNoLaterOnes) {
     EXPECT_OK(db.Seal());
   });
   db.hooks.pin_tables = [&] { checkpointer.PinTables(); };
-  const absl::StatusOr<uint64_t> sequence = checkpointer.Create("/copy", {});
-  ASSERT_OK(sequence);
-  EXPECT_EQ(*sequence, last);
+  ASSERT_OK(checkpointer.Freeze({}, [&](const FrozenDb& frozen) {
+    EXPECT_EQ(frozen.state.flushed_sequence, last);
+    return WriteCheckpoint(frozen, db.files, "/copy");
+  }));
   EXPECT_EQ(db.Get("a"), "after");
 
   Options options;
