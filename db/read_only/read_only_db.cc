@@ -318,7 +318,7 @@ std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
     std::shared_ptr<Family> family = staying[source.family];
     if (family == nullptr) {
       family = NewFamily(source.family, source.family_name);
-      family->options = OptionsOfNewFamily(*tree, saved);
+      family->options = OptionsOfNewFamily(*tree, *next.manifest, saved);
       family->Own(NewReader(*tree, family->options));
     }
     families->index_by_name[family->name] = families->by_id.size();
@@ -327,16 +327,17 @@ std::shared_ptr<const ShownFamilies> ReadOnlyDb::FamiliesOf(
   return families;
 }
 
-// The writer saves the settings of a family before it creates the family. Reads
-// give the same results without them, so an error is no reason to fail.
+// Reads give the same results without the saved settings, so an error is no
+// reason to fail.
 ColumnFamilyOptions ReadOnlyDb::OptionsOfNewFamily(
-    const ReadOnlyTree& tree, std::optional<SavedOptions>& saved) const {
+    const ReadOnlyTree& tree, const ManifestState& manifest,
+    std::optional<SavedOptions>& saved) const {
   const TableSource& source = *tree.source;
   if (options_.column_families.contains(source.family_name)) {
     return FamilyOptionsOf(options_, source.family_name);
   }
   if (!saved.has_value()) {
-    saved = ReadSavedOptions(*options_.file_system, source.directory)
+    saved = ReadSavedOptions(*options_.file_system, source.directory, manifest)
                 .value_or(SavedOptions());
   }
   const VersionEdit::Family family = {

@@ -130,9 +130,10 @@ class ReadOnlyDb final : public DbCore {
   Ref<const FollowerState> State() const;
   std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree,
                                     const ColumnFamilyOptions& options);
-  // Reads OPTIONS into `saved` when that is first needed.
+  // Reads the settings into `saved` when they are first needed.
   ColumnFamilyOptions OptionsOfNewFamily(
-      const ReadOnlyTree& tree, std::optional<SavedOptions>& saved) const;
+      const ReadOnlyTree& tree, const ManifestState& manifest,
+      std::optional<SavedOptions>& saved) const;
   absl::Status CheckMergeOperators(const FollowerState& before,
                                    Ref<FollowerState>& next)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(catch_up_mu_);
