@@ -141,8 +141,6 @@ class CheckpointWriter {
     LISSOM_RETURN_IF_ERROR(AddOptions());
     LISSOM_RETURN_IF_ERROR(WriteManifest());
     is_unmarked_ = true;
-    LISSOM_RETURN_IF_ERROR(
-        files_->RemoveFile(CurrentFileName(path_), kCurrentIo));
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> current,
                             files_->Create(CurrentFileName(path_), kCurrentIo));
     LISSOM_RETURN_IF_ERROR(files_->SyncDirectory(path_));

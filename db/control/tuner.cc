@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/filename.h"
-#include "db/open/options_heading.h"
 #include "db/open/options_io.h"
 #include "db/open/resources.h"
 #include "db/options/option_field.h"

@@ -18,7 +18,7 @@
 #include "db/files/guarded_files.h"
 #include "db/open/directory_state.h"
 #include "db/open/open.h"
-#include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "db/open/own_files.h"
 #include "db/open/paths.h"
 #include "db/version/manifest.h"

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"
-#include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 

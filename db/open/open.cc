@@ -422,7 +422,6 @@ class Opener {
         files(), path_, options_.keep_wal_bytes, state));
     const SequenceNumber last = state.replay.last_seen;
     VersionEdit edit;
-    edit.needs = state.features;
     settings_.Record(state.manifest);
     edit.min_log_number = state.manifest.next_file_number;
     edit.flushed_sequence = last;

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/family/family.h"
-#include "db/open/options_heading.h"
 #include "db/open/options_io.h"
 #include "db/options/family_options.h"
 #include "lissom/clock.h"

@@ -1,6 +1,7 @@
 #include "db/open/options_io.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -170,6 +171,22 @@ bool HasAllSettings(const ManifestState& manifest) {
 }
 
 }  // namespace
+
+absl::StatusOr<bool> HasForeignOptionsFile(FileSystem& files,
+                                           const std::string& directory) {
+  const std::string path = OptionsFileName(directory);
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  if (info.type != FileInfo::Type::kFile) {
+    return info.type != FileInfo::Type::kAbsent;
+  }
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
+                          files.OpenForRead(path, {}));
+  std::array<char, 48> scratch{};
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view start,
+                          file->Read(0, scratch.size(), scratch.data(), {}));
+  return !kOptionsHeading.starts_with(start) &&
+         start.find_first_not_of('\0') != std::string_view::npos;
+}
 
 std::string OptionsFileBytes(std::string_view text) {
   return absl::StrCat(ToAbsl(kOptionsHeading), ChecksumLine(text),

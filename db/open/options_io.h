@@ -26,6 +26,12 @@
 
 namespace lissom {
 
+// Is there something called OPTIONS in the directory that does not begin with
+// the heading? It may be a user's file, so Open and Destroy leave it alone. A
+// file that was cut short or filled with zeros counts as lissom's.
+absl::StatusOr<bool> HasForeignOptionsFile(FileSystem& files,
+                                           const std::string& directory);
+
 std::string OptionsFileBytes(std::string_view text);
 
 // Replaces the file in one step. Does not sync the directory.

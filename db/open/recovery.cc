@@ -71,7 +71,7 @@ class Replayer {
           Flush(memtables_.families()[level0_.begin()->second]));
       level0_.erase(level0_.begin());
     }
-    LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first, &state_.features));
+    LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first));
     if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
     // Free a quarter of the memory. With many families a single one frees
     // little, and the search for the largest would follow nearly every batch.

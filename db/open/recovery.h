@@ -65,7 +65,6 @@ struct RecoveredState {
   FoundFiles files;        // As they were before the recovery.
   FamilySources sources;   // Of all column families.
   std::vector<TableMetadata> tables;  // Made from the logs, oldest first.
-  Features features = 0;              // That the changes in the logs need.
   LogReplayResult replay;
 };
 

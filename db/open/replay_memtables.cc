@@ -104,8 +104,8 @@ void ReplayMemtables::AddChange(Family& family, const BatchEntry& change,
   content_bytes_ += bytes;
 }
 
-absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
-                                  Features* features) {
+absl::Status ReplayMemtables::Add(std::string_view batch,
+                                  SequenceNumber first) {
   const auto add = [&](const BatchEntry& change, SequenceNumber sequence) {
     // Memtables are sealed between two batches. So the tables have the whole
     // batch or nothing of it.
@@ -114,7 +114,7 @@ absl::Status ReplayMemtables::Add(std::string_view batch, SequenceNumber first,
       AddChange(found->second, change, sequence);
     }
   };
-  return ForEachReplayedChange(batch, first, last_family_, features, add);
+  return ForEachReplayedChange(batch, first, last_family_, add);
 }
 
 std::vector<ReplayMemtables::Family*> ReplayMemtables::Largest(size_t bytes) {

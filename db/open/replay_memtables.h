@@ -57,15 +57,12 @@ inline uint32_t LastFamilyInLogs(const ManifestState& manifest) {
 }
 
 // Calls visit(change, sequence) for each change of a batch that belongs in a
-// memtable, and adds the features that the batch needs to *features.
-// kInvalidArgument: the batch is malformed, or it changes a column family with
-// an id above `last_family`.
+// memtable. kInvalidArgument: the batch is malformed, or it changes a column
+// family with an id above `last_family`.
 template <typename Visit>
 absl::Status ForEachReplayedChange(std::string_view batch, SequenceNumber first,
-                                   uint32_t last_family, Features* features,
-                                   Visit visit) {
-  LISSOM_ASSIGN_OR_RETURN(const Features used, FeaturesOfBatch(batch));
-  *features |= used;
+                                   uint32_t last_family, Visit visit) {
+  LISSOM_RETURN_IF_ERROR(ValidateBatch(batch));
   SequenceNumber sequence = first;
   return ForEachEntry(batch, [&](const BatchEntry& change) {
     if (change.family > last_family) {
@@ -96,8 +93,7 @@ class ReplayMemtables {
 
   // Adds the changes of a batch. kInvalidArgument: the batch is malformed, or
   // it changes a family that never existed.
-  absl::Status Add(std::string_view batch, SequenceNumber first,
-                   Features* features);
+  absl::Status Add(std::string_view batch, SequenceNumber first);
 
   std::map<uint32_t, Family>& families() { return families_; }
   // Of all families.

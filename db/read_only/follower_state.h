@@ -52,7 +52,7 @@ class FollowerState final : public ShownState {
   std::shared_ptr<const ShownTrees> trees;
   std::shared_ptr<const ShownFamilies> families;
   std::vector<UnreadableFamily> unreadable;
-  // Without its tables, and with the features that the WALs need.
+  // Without its tables.
   std::shared_ptr<const ManifestState> manifest;
   std::shared_ptr<BesideWriterFiles> files;  // The file system of the sources.
   uint64_t wal_files = 0;

@@ -71,11 +71,6 @@ Ref<FollowerState> StateFollower::Show() {
     }
     shown_ = std::move(all);
   }
-  if ((log_features_ & ~manifest_->features) != 0) {
-    auto manifest = std::make_shared<ManifestState>(*manifest_);
-    manifest->features |= log_features_;
-    manifest_ = std::move(manifest);
-  }
   Ref<FollowerState> state = MakeRef<FollowerState>();
   state->last_sequence = std::max(logged_, families_sequence_);
   state->trees = shown_;
@@ -442,8 +437,7 @@ absl::Status StateFollower::AddBatch(std::string_view batch,
     }
     tree.memtables.Add(change, sequence);
   };
-  LISSOM_RETURN_IF_ERROR(
-      ForEachReplayedChange(batch, first, last_family, &log_features_, add));
+  LISSOM_RETURN_IF_ERROR(ForEachReplayedChange(batch, first, last_family, add));
   logged_ = first + reader.count() - 1;
   return absl::OkStatus();
 }

@@ -120,7 +120,6 @@ class StateFollower {
   const TableKeeper keeper_;
   std::shared_ptr<const ManifestState> manifest_ =
       std::make_shared<const ManifestState>();
-  Features log_features_ = 0;  // That the changes in the WALs need.
   Trees trees_;
   std::vector<UnreadableFamily> unreadable_;  // The families without a tree.
   std::shared_ptr<const ShownTrees> shown_;   // Null: out of date.

@@ -136,8 +136,7 @@ absl::Status LogSalvage::WriteTables(std::vector<SavedTable>& tables) {
   ReplayMemtables memtables(job_.state(), job_.sources());
   LISSOM_RETURN_IF_ERROR(
       ForEachRecord([&](const LogRecord& record) -> absl::Status {
-        LISSOM_RETURN_IF_ERROR(memtables.Add(record.payload, record.ordinal,
-                                             &job_.state().features));
+        LISSOM_RETURN_IF_ERROR(memtables.Add(record.payload, record.ordinal));
         if (memtables.content_bytes() <= max_bytes) return absl::OkStatus();
         for (ReplayMemtables::Family* const family :
              memtables.Largest(memtables.content_bytes() - max_bytes / 2)) {

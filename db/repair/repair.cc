@@ -376,7 +376,6 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(MergeFamilies());
     LISSOM_RETURN_IF_ERROR(SetTables());
     LISSOM_RETURN_IF_ERROR(NameMergeOperators());
-    if (state.last_family != 0) state.features |= kColumnFamilies;
     // Whoever relies on what was written, such as a server of a cluster, sees
     // by the id that this is no longer the same database.
     if (!job_.hurt().empty()) state.database_id = job_.NewFileId();
@@ -506,7 +505,6 @@ class Repairer {
       if (family == state.families.end() || family->id != id) {
         family = state.families.emplace(family);
       }
-      state.features |= kMergeOperators;
       if (!family->merge_operator.empty()) continue;
       const MergeOperator* const given = job_.OperatorOf(family->name);
       if (given == nullptr) {

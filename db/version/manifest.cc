@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::string_view kCurrentPrefix = "lissom ";
 constexpr std::string_view kOthersCurrentPrefix = "MANIFEST-";
-// CURRENT of an unfinished checkpoint. Releases up to 0.5.0 know no other mark.
+// Releases up to 0.7.0 wrote this into CURRENT of an unfinished checkpoint.
 constexpr std::string_view kUnfinishedCheckpoint =
     "lissom unfinished checkpoint\n";
 // CURRENT is never longer. Only this much of it is read.
@@ -692,14 +692,7 @@ absl::Status MarkUnfinishedCheckpoint(FileSystem& file_system,
   }
   LISSOM_RETURN_IF_ERROR(
       RemoveLeftover(file_system, CurrentFileName(directory), kCurrentIo));
-  LISSOM_RETURN_IF_ERROR(file_system.SyncDirectory(directory));
-  // This is only for older releases, and is not worth a sync.
-  LISSOM_ASSIGN_OR_RETURN(
-      const std::unique_ptr<WritableFile> current,
-      file_system.Create(CurrentFileName(directory), kCurrentIo));
-  LISSOM_RETURN_IF_ERROR(
-      current->Append({&kUnfinishedCheckpoint, 1}, kCurrentIo));
-  return current->Close();
+  return file_system.SyncDirectory(directory);
 }
 
 bool IsUnfinishedCheckpoint(FileSystem& file_system,

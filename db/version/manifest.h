@@ -223,7 +223,7 @@ absl::StatusOr<uint64_t> ParseCurrent(const std::string& path,
                                       std::string_view body);
 
 // Durably marks the directory as an unfinished checkpoint, so that Open refuses
-// it, and replaces its CURRENT. The mark counts until CURRENT is valid.
+// it, and removes its CURRENT. The mark counts until CURRENT is valid.
 absl::Status MarkUnfinishedCheckpoint(FileSystem& file_system,
                                       const std::string& directory);
 // Does such a mark count? False also if CURRENT cannot be read.

@@ -21,7 +21,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "db/open/beside_writer.h"
-#include "db/open/options_heading.h"
+#include "db/open/options_io.h"
 #include "db/options/saved_options.h"
 #include "db/version/manifest.h"
 #include "lissom/comparator.h"

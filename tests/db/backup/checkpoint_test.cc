@@ -202,9 +202,7 @@ TEST_F(CheckpointTest, AKillLeavesAllTablesOrALineThatSaysUnfinished) {
     }
     if (tables == 0 || tables == state_.tables.size()) continue;
     ++partial;
-    EXPECT_EQ(image->GetBytes("/copy/CURRENT").value_or(""),
-              "lissom unfinished checkpoint\n")
-        << n;
+    EXPECT_TRUE(IsUnfinishedCheckpoint(*image, "/copy")) << n;
   }
   EXPECT_GE(partial, 2u);
 }
@@ -212,7 +210,7 @@ TEST_F(CheckpointTest, AKillLeavesAllTablesOrALineThatSaysUnfinished) {
 // CURRENT names the manifest already when closing it fails.
 TEST_F(CheckpointTest, WhatCannotBeRemovedIsAnUnfinishedCheckpoint) {
   files_->Arm(
-      {.op = FileOp::kClose, .kind = IoContext::Kind::kCurrent, .skip = 2});
+      {.op = FileOp::kClose, .kind = IoContext::Kind::kCurrent, .skip = 1});
   files_->Arm({.op = FileOp::kRemove, .path_contains = ".sst", .sticky = true});
   EXPECT_TRUE(absl::IsInternal(Write()));
   EXPECT_TRUE(IsUnfinishedCheckpoint(*memory_, "/copy"));

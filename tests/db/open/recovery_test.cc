@@ -304,16 +304,6 @@ TEST(CheckMergeOperator, WantsOneThatKnowsTheOperandsIfThereAreAny) {
   EXPECT_EQ(code(family, add.get()), absl::StatusCode::kInvalidArgument);
 }
 
-// The log uses a feature that the manifest does not name.
-TEST_F(RecoveryTest, SaysWhichFeaturesTheLogsNeed) {
-  AddLog(10, 0, {Record(1, {"a"})});
-  EXPECT_EQ(Run()->features, 0u);
-  WriteBatch batch;
-  batch.Merge("b", "1");
-  AddLog(12, 1, {{2, std::string(batch.data()), {}}});
-  EXPECT_EQ(Run()->features, kMergeOperators);
-}
-
 // --- Column families
 
 TEST_F(RecoveryTest, LeavesOutWhatTheTablesOfAFamilyHave) {
