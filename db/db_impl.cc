@@ -135,7 +135,7 @@ void DbImpl::Start() {
       std::max(space_.WantedReserve(sizes.logs),
                sizes.free < sizes.reserved ? sizes.reserved : 0));
   space_.MeasureFree();
-  tuner_.Start();
+  tuner_.SaveNow();
 }
 
 absl::Status DbImpl::Close() {
@@ -243,7 +243,9 @@ absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
 
 absl::Status DbImpl::Resume() {
   if (closed()) return ClosedError();
-  return errors_.Resume();
+  LISSOM_RETURN_IF_ERROR(errors_.Resume());
+  tuner_.SaveNow();
+  return absl::OkStatus();
 }
 
 absl::Status DbImpl::SyncWal() {

@@ -181,6 +181,7 @@ class DbImpl final : public DbCore, private DbOwner {
   }
   void OnRestart(SequenceNumber last) override LISSOM_DB_LOCKED {
     checkpointer_.NoteRestart(last);
+    tuner_.NoteRestart();
   }
   void OnJobResult(const absl::Status& status) override {
     errors_.LatchIfRefused(status);

@@ -19,6 +19,10 @@
 // the last obstacle is awaited in the queue. A write that has no obstacle may
 // still be delayed, so that writes seldom reach one (slowdown.h).
 //
+// Three waits do not concern room, and are elsewhere: for the manifest when a
+// seal needs a new WAL (memtable_sealer.h), for a Resume that is running
+// (error_handler.h), and for keys that a transaction has locked (submitter.h).
+//
 // Invariant: a write waits only for a job that runs or is due. If there is
 //   none, it continues or fails (docs/internals/engine.md, "Why every wait
 //   ends").

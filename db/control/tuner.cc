@@ -13,6 +13,7 @@
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
 #include "db/options/saved_options.h"
+#include "db/write/queue_scope.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/quiet_log.h"
@@ -202,8 +203,18 @@ void Tuner::NoteFamilies() {
   Save(When::kSoon);
 }
 
+void Tuner::NoteRestart() {
+  Quietly([this] {
+    deps_.mu.AssertHeld();
+    if (!unrecorded_.empty()) SetTimer();
+  });
+}
+
 void Tuner::Save(When when) {
   constexpr size_t kFewFamilies = 16;
+  // A listener that changes options must not run on this thread meanwhile.
+  QueueScope scope;
+  scope.Begin(this);
   bool copies = false;
   {
     MutexLock lock(deps_.mu);

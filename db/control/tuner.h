@@ -9,8 +9,8 @@
 //
 // A changed setting then goes into the manifest (db/options/saved_options.h),
 // and all options into their copy, the file OPTIONS. A failure of either step
-// does not fail the call. It is logged, and the next change and Close try
-// again.
+// does not fail the call. It is logged, and the next change, Resume and Close
+// try again.
 //
 // The copy has a section for each column family, so writing it after each of n
 // changes would take n * n bytes. With more than 16 families, a timer therefore
@@ -55,11 +55,12 @@ class Tuner {
   // For the file OPTIONS, also that of a checkpoint.
   Options OptionsToSave();
 
-  // These three throw no exception. Start writes OPTIONS if it has other
-  // options, and Close saves what is left while the manifest is still open.
-  void Start() { Save(When::kNow); }
+  // These throw no exception. SaveNow writes what is not saved yet, after Open
+  // or Resume, and Close does the same while the manifest is still open.
+  void SaveNow() { Save(When::kNow); }
   void Close() { Save(When::kAtClose); }
   void NoteFamilies();  // A column family was created or dropped.
+  void NoteRestart() LISSOM_DB_LOCKED;  // The error state is about to end.
 
  private:
   enum class When : uint8_t { kSoon, kNow, kAtClose };

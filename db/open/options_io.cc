@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "db/filename.h"
+#include "db/open/beside_writer.h"
 #include "db/open/paths.h"
 #include "db/options/saved_text.h"
 #include "util/error.h"
@@ -238,10 +239,13 @@ absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
 
 absl::StatusOr<SavedOptions> ReadSavedOptions(FileSystem& files,
                                               const std::string& directory) {
-  absl::StatusOr<ManifestState> manifest = ReadManifest(files, directory);
-  if (absl::IsDataLoss(manifest.status())) manifest = ManifestState();
-  LISSOM_RETURN_IF_ERROR(manifest.status());
-  return ReadSavedOptions(files, directory, *manifest);
+  ManifestState manifest;
+  const absl::Status status = RetryBesideWriter([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(manifest, ReadManifest(files, directory));
+    return absl::OkStatus();
+  });
+  if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
+  return ReadSavedOptions(files, directory, manifest);
 }
 
 absl::StatusOr<Options> WithSavedOptions(Options options,

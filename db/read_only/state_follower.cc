@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -122,8 +123,14 @@ StateFollower::RereadManifest() const {
       ReadManifestNews(deps_.file_system, deps_.directory, *manifest_));
   if (!later.has_value()) return manifest_;
   ManifestState& now = later->state;
+  // The settings of a family do not affect how its records are read.
+  const auto identity = [](const VersionEdit::Family& family) {
+    return std::tie(family.id, family.name, family.comparator,
+                    family.merge_operator);
+  };
   if (now.last_family == manifest_->last_family &&
-      now.families == manifest_->families &&
+      std::ranges::equal(now.families, manifest_->families, {}, identity,
+                         identity) &&
       ExpiredTimesOf(now).newest() >= ExpiredTimesOf(*manifest_).newest()) {
     return std::make_shared<const ManifestState>(std::move(now));
   }

@@ -274,6 +274,13 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(job_.SetState(survey.State()));
     ManifestState& state = job_.state();
     if (!remains_.has_state) state.database_id = job_.NewFileId();
+    // The edits that are lost may have changed settings, which OPTIONS has too.
+    const absl::StatusOr<SavedOptions> saved =
+        ReadSavedOptions(job_.files(), job_.directory(), ManifestState());
+    for (VersionEdit::Family& family : state.families) {
+      if (saved.ok() && saved->Has(job_.NameOf(family.id)))
+        family.settings.reset();
+    }
     NoteFamiliesOfLogs();
     LISSOM_ASSIGN_OR_RETURN(tables_, survey.Choose(*logs_));
     // Memtables are flushed oldest first. So a family's tables have all its

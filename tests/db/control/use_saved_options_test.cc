@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "db/bindings.h"
+#include "db/open/options_io.h"
 #include "db/options/saved_text.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -242,6 +243,10 @@ TEST_P(EitherWay, AChangeThatTheManifestRejectsIsSavedAfterResume) {
   EXPECT_FALSE(db_->Put({}, "ada", "").ok());
   Must(db_->SetOptions(carts, {{"block_size", "512"}}));
   Must(db_->Resume());
+  const auto saved = Must(ReadSavedOptions(*memory_, "/db"));
+  Options restored;
+  Must(saved.AddUnlisted(restored));
+  EXPECT_EQ(restored.column_families.at("carts").block_size, 512u);
   Open();
   const auto now = Must(db_->GetOptions()).column_families.at("carts");
   EXPECT_EQ(now.ttl, absl::Hours(1));
@@ -276,6 +281,22 @@ TEST_P(EitherWay, ARepairTakesThemFromTheFileIfTheManifestLacksTheFamily) {
     db_.reset();
     Must(DB::Destroy(options_, "/db"));
   }
+}
+
+TEST_P(EitherWay, ARepairKeepsAChangeThatTheManifestHasLost) {
+  const ColumnFamily carts = OpenWithCarts();
+  const std::string manifest =
+      db_on_disk::FilesWith(*memory_, "MANIFEST").at(0);
+  const std::string start = Must(memory_->GetBytes(manifest));
+  Must(db_->SetOptions(carts, {{"block_size", "512"}}));
+  Must(db_->Put({}, carts, "a", ""));
+  Must(db_->Flush());
+  db_.reset();
+  Must(memory_->SetBytes(manifest, start));
+  Must(DB::Repair(options_, "/db"));
+  Open();
+  EXPECT_EQ(Must(db_->GetOptions()).column_families.at("carts").block_size,
+            512u);
 }
 
 TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {

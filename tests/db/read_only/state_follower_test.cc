@@ -458,6 +458,18 @@ TEST_F(FollowerTest, ReportsCorruptionAlthoughTheWriterKeepsChangingFiles) {
   EXPECT_TRUE(absl::IsDataLoss(follower_->CatchUp()));
 }
 
+TEST_F(FollowerTest, CatchesUpWhileTheWriterKeepsChangingSettings) {
+  Follow();
+  int changes = 0;
+  SyncPoints::Set("ReadOnly:ManifestRead", [&] {
+    const std::string size = std::to_string(1000 + ++changes);
+    Ok(writer_->SetOptions({{"block_size", size}}));
+    Put("b");
+  });
+  EXPECT_OK(follower_->CatchUp());
+  EXPECT_EQ(changes, 1);
+}
+
 TEST_F(FollowerTest, CostsTheSameWithTenTimesTheTablesAndLogs) {
   std::vector<uint64_t> calls;
   for (const int tables : {3, 27}) {
