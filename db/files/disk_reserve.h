@@ -22,7 +22,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "lissom/file_system.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {

@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {

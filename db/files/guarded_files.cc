@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "db/filename.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/error.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 #include "util/threads/mutex.h"
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 
 namespace lissom {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "absl/functional/function_ref.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {

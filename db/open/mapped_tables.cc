@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "db/filename.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 
 namespace lissom {
 namespace {

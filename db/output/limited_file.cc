@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "lissom/forwarding_file_system.h"
 #include "util/check.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -5,7 +5,7 @@
 #define LISSOM_DB_WAL_RETRYING_FILE_H_
 
 #include "lissom/file_system.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 
 namespace lissom {
 

@@ -7,6 +7,7 @@
 # - A comment at the end of a line describes that line.
 # - A sentence such as "kNotFound: ..." begins a paragraph.
 # - "- " begins an item of a list, and "--- " a group of members, up to the next empty line.
+#   If an empty line follows at once, the group lasts until the next one begins.
 # - Indented lines are an example or a table.
 # - Private parts are left out. So are destructors, assignments, and deleted or defaulted
 #   functions, unless they have a comment. Any other declaration must have one.
@@ -102,7 +103,7 @@ function is_subject_of_file(name,    file) {
 
 function end_group() {
   if (in_group) print "/// @}\n"
-  in_group = 0
+  in_group = spans_empty_lines = 0
 }
 
 # A private part ends with the first line that is indented no more than its label.
@@ -123,7 +124,7 @@ trailing && /^ +\/\/ / && index($0, "//") == trailing {
   sub(/\.$/, "")
   gsub(/\. /, "; ")
   print "/// \\name " $0 "\n/// @{\n"
-  in_group = 1
+  in_group = NR
   next
 }
 
@@ -140,7 +141,8 @@ count && opening == "" {
 }
 
 /^(class|struct) [A-Za-z]+;/ { count = 0; next }
-/^};|^$/ { end_group() }
+/^$/ && in_group == NR - 1 { spans_empty_lines = 1 }
+/^};/ || (/^$/ && !spans_empty_lines) { end_group() }
 /^$/ { count = 0; described = "" }
 !count && !/\/\// && /= (delete|default);$|^ +(virtual )?~|operator=\(/ { next }
 

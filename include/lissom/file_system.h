@@ -1,6 +1,7 @@
 // lissom opens, reads, writes and removes all files through a FileSystem.
 // FileSystem::Posix() gives access to the machine's files. Inject another one
 // to keep files in memory, to encrypt them, or to simulate power loss in tests.
+// To wrap another file system, derive from ForwardingFileSystem.
 //
 // The engine relies on this behaviour:
 //   Append         makes the bytes visible to every reader immediately. They
@@ -251,29 +252,29 @@ class LISSOM_EXPORT FileSystem {
   // keep their meaning. DB::Open calls this once, and the database then uses
   // the result.
   //
-  // The default returns null, in which case the database uses this file system
-  // and its paths.
+  // If the result is null, the database uses this file system and its paths.
   virtual absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
-      const std::string& path);
+      const std::string& path) = 0;
 
-  // Returns how many bytes can still be written to the disk that holds `path`.
-  // The default returns nullopt, which means unknown.
-  virtual std::optional<uint64_t> FreeBytes(const std::string& path);
+  // Returns how many bytes can still be written to the disk that holds `path`,
+  // or nullopt if that is unknown. The engine needs it to plan compactions on a
+  // disk that is nearly full.
+  virtual std::optional<uint64_t> FreeBytes(const std::string& path) = 0;
 
   // Creates a hard link `to` for the file `from`. The file then exists until
   // both names are removed.
   // kAlreadyExists: a file, a directory or anything else named `to` exists.
   // kUnimplemented: this file system has no hard links, so the caller has to
-  // copy the file. The default returns this. An ErrorDetail with the errno
-  // EXDEV, EMLINK, EPERM or EACCES has the same meaning, but only for this one
-  // file.
+  // copy the file. An ErrorDetail with the errno EXDEV, EMLINK, EPERM or EACCES
+  // has the same meaning, but only for this one file.
   virtual absl::Status LinkFile(const std::string& from, const std::string& to,
-                                const IoContext& context);
+                                const IoContext& context) = 0;
 
   // Makes the bytes and the length of an existing file durable, but not its
-  // name. The default returns kUnimplemented; the engine then writes a copy.
+  // name.
+  // kUnimplemented: this file system cannot do that; the engine writes a copy.
   virtual absl::Status SyncFile(const std::string& path,
-                                const IoContext& context);
+                                const IoContext& context) = 0;
 
   // Frees the disk space of `size` bytes at `offset`. These bytes then read as
   // zeros, and the file keeps its length. Power loss may undo this. The engine

@@ -100,13 +100,50 @@ LISSOM_EXPORT int DefaultBackgroundJobs();
 
 // The database-wide options, which all column families share.
 struct DBOptions {
+  // --- Opening and closing.
+
   // Create the database if it does not exist. Its parent directory must exist.
   bool create_if_missing = false;
   // Return kAlreadyExists if the database exists.
   bool error_if_exists = false;
 
-  // What DB::Open does if a crash has left the end of the WAL incomplete.
-  WalRecoveryMode wal_recovery_mode = WalRecoveryMode::kPointInTime;
+  // How long DB::Open waits while the database is open elsewhere, for example
+  // in a process that is about to exit. After that, it returns
+  // kFailedPrecondition (ErrorKind::kLocked). The duration must not be
+  // negative, and may be infinite.
+  absl::Duration lock_wait = absl::ZeroDuration();
+
+  // Restore the options with which the database was last used, so that settings
+  // such as expire_after are not lost. Each option that you leave at its
+  // default gets its saved value; an option that you set to any other value
+  // keeps your value.
+  //
+  // This applies to keep_wal_bytes, max_space_bytes, max_total_wal_size, and
+  // all ColumnFamilyOptions except the memtable and cache sizes and
+  // disable_auto_compactions. You must still pass your own objects, such as a
+  // compaction filter (docs/changing-options.md).
+  bool use_saved_options = false;
+
+  // Set this for one Open after the clock has been ahead. The database
+  // remembers the time up to which values have expired, and this option resets
+  // that time to the clock's current time. Values that expired too early come
+  // back, unless a compaction has removed them (docs/expiry.md).
+  bool reset_expiry_time = false;
+
+  // Let Close flush the memtables if the WAL files total at least 4 MiB and the
+  // disk has enough space. The closed database is then smaller, and opens
+  // faster. If this is false, or if the disk's free space is less than 1.5
+  // times the size of the WAL files, Close returns sooner and the next Open
+  // does that work. If the flush fails, the error is written to the LOG file
+  // and Close still succeeds, because the WAL contains all changes.
+  bool flush_on_close = true;
+
+  // Give the first write the sequence number 1, as in RocksDB. Creating a
+  // column family normally consumes a sequence number. With this option, it
+  // does not, as long as the database's latest sequence number is still 0.
+  bool begin_at_sequence_zero = false;
+
+  // --- Memory.
 
   // The total memory for memtables, the block cache, indexes and filters, open
   // SSTables and compaction buffers. The range is 4 MiB to 64 TiB. Sizes such
@@ -136,6 +173,13 @@ struct DBOptions {
   // block_cache_size has its own cache in addition.
   std::optional<size_t> memory_budget;
 
+  // A memory budget and a block cache that this database shares with others
+  // (lissom/resource_manager.h). If you set this, leave memory_budget and
+  // block_cache_size unset. If null, memory_budget applies.
+  std::shared_ptr<ResourceManager> resources;
+
+  // --- Disk space and files.
+
   // The limit on the disk space for SSTables and WAL files. It must be at least
   // 1 MiB, or 0 for no limit. Near the limit, writes are slowed down. At the
   // limit, a write that contains a put waits for as long as flushes and
@@ -150,19 +194,23 @@ struct DBOptions {
   // 1/16 of target_file_size_base, or below 1 MiB.
   uint64_t max_space_bytes = 0;
 
-  // The total WAL size above which the memtable that depends on the oldest WAL
-  // file is flushed early, so that WAL files can be deleted. It must be at
-  // least 64 KiB, or 0. With 0, only a memtable's size decides when it is
-  // flushed, unless there are several column families. In that case the limit
-  // is twice the size that all memtables together may reach (write_buffer_size
-  // times max_write_buffer_number).
+  // Preallocate disk space for WAL files, and keep a reserve of space for the
+  // case that the disk fills up. If this is false and the disk is full, even
+  // deletes and Open may fail (docs/disk-space.md). Setting it to false also
+  // disables map_wal. This option is not saved with the database.
   //
-  // Set this to a few times write_buffer_size if disk space is short, or if
-  // frequent overwrites keep the memtables small while the WAL grows.
-  // Regardless of this limit, a memtable is also flushed when it depends on 64
-  // WAL files, or when it is tiny compared with the WAL files that it keeps
-  // alive.
-  uint64_t max_total_wal_size = 0;
+  // While another program is filling the disk, writes take space from the
+  // reserve. No file system can move space from one file to another atomically,
+  // so the other program can grab the space for a write just after the reserve
+  // has released it. The reserve includes a margin for this, but a program that
+  // wins most of these races can use it up.
+  bool allow_fallocate = true;
+
+  // After a minute without writes, run flushes and compactions to reclaim the
+  // space of overwritten values. If you upload every new SSTable, as with
+  // incremental checkpoints, set this and adaptive_compaction to false. This
+  // option is not saved with the database.
+  bool compact_when_idle = true;
 
   // The number of files that the database may keep open, 64 to 2^30. Of these,
   // 16 are reserved for WAL files and for SSTables that are being written, and
@@ -185,56 +233,58 @@ struct DBOptions {
   // databases open their tables for each read instead of keeping them open.
   std::optional<int> max_open_files;
 
-  // Limits how fast flushes and compactions write SSTables
-  // (lissom/rate_limiter.h). If null, there is no limit.
-  std::shared_ptr<RateLimiter> rate_limiter;
+  // The permissions of new files, regardless of the umask. It must be 0600 plus
+  // any of the bits in 0066. New directories get search (execute) permission
+  // for the users who may read the files. A custom file_system chooses its own
+  // permissions. This option is not saved with the database.
+  int file_mode = 0600;
 
-  // How many flushes and compactions may run at once, 1 to 256. One job is
-  // reserved for flushes and the others are for compactions, so 1 has the same
-  // effect as 2. The number of column families that are flushed in parallel is
-  // at most half of this value. The default thread pool grows to the largest
-  // value among its databases. If you set an executor, the executor decides how
-  // many threads there are.
-  int max_background_jobs = DefaultBackgroundJobs();
-  // The number of parts into which a large compaction is split, 1 to 64. The
-  // parts run in parallel if the executor has free threads. With more parts,
-  // level 0 is compacted sooner, but there are a few more small SSTables.
-  int max_subcompactions = 1;
+  // Serve reads that miss the block cache from a memory mapping of the SSTable,
+  // without a system call. Checksums are still verified. However, a disk I/O
+  // error, or another program that truncates a table, can then kill the process
+  // with SIGBUS instead of failing a read. Mapped pages belong to the kernel's
+  // page cache, and do not count towards memory_budget.
+  bool map_tables = false;
 
-  // The file system that stores the database. If null, FileSystem::Posix() is
-  // used.
-  std::shared_ptr<FileSystem> file_system;
-  // The source of time. If null, Clock::System() is used.
-  std::shared_ptr<Clock> clock;
-  // Runs the background work. If null, the database uses the thread pool that
-  // all databases in the process share (lissom/default_pool.h).
-  std::shared_ptr<Executor> executor;
-  // Receives the log messages. If null, they go to the file LOG in the database
-  // directory.
-  std::shared_ptr<Logger> info_log;
+  // Let flushes and compactions write SSTables and blob files with direct I/O
+  // (O_DIRECT), bypassing the kernel's page cache. That takes less CPU time,
+  // and does not evict the pages that reads need. However, the first read of
+  // each new block then goes to the disk, so this suits only databases that are
+  // larger than memory. Reads and the WAL still use the page cache. It works on
+  // ext4 and XFS; elsewhere this option has no effect. This option is not saved
+  // with the database.
+  bool use_direct_io_for_flush_and_compaction = false;
 
-  // Listeners that a background task notifies, in order, of flushes,
-  // compactions, write stalls and errors (lissom/event_listener.h). None may be
-  // null.
-  std::vector<std::shared_ptr<EventListener>> listeners;
-  // Selects the calls whose latency is measured.
-  StatisticsLevel statistics_level = StatisticsLevel::kSampled;
+  // --- The write-ahead log.
 
-  // The seed for random numbers, which are used for file ids. With 0, the
-  // system provides the seed. Set it only to replay a test, because the files
-  // of two databases with the same seed can be mistaken for each other.
-  uint64_t random_seed = 0;
+  // What DB::Open does if a crash has left the end of the WAL incomplete.
+  WalRecoveryMode wal_recovery_mode = WalRecoveryMode::kPointInTime;
 
-  // A memory budget and a block cache that this database shares with others
-  // (lissom/resource_manager.h). If you set this, leave memory_budget and
-  // block_cache_size unset. If null, memory_budget applies.
-  std::shared_ptr<ResourceManager> resources;
+  // The total WAL size above which the memtable that depends on the oldest WAL
+  // file is flushed early, so that WAL files can be deleted. It must be at
+  // least 64 KiB, or 0. With 0, only a memtable's size decides when it is
+  // flushed, unless there are several column families. In that case the limit
+  // is twice the size that all memtables together may reach (write_buffer_size
+  // times max_write_buffer_number).
+  //
+  // Set this to a few times write_buffer_size if disk space is short, or if
+  // frequent overwrites keep the memtables small while the WAL grows.
+  // Regardless of this limit, a memtable is also flushed when it depends on 64
+  // WAL files, or when it is tiny compared with the WAL files that it keeps
+  // alive.
+  uint64_t max_total_wal_size = 0;
 
   // How many bytes of WAL files to keep for DB::GetUpdatesSince after recovery
   // no longer needs them. The newest files are kept until they add up to this
   // size. They count towards max_space_bytes, and are removed when disk space
   // is short. With 0, none are kept.
   uint64_t keep_wal_bytes = 0;
+
+  // Start writing the WAL to the device whenever it has grown by this many
+  // bytes, without waiting for that. A synced write after many unsynced ones
+  // then has little left to write. This makes no write durable. 0 turns it off.
+  // This option is not saved with the database.
+  uint64_t wal_bytes_per_sync = 0;
 
   // Append small writes to the WAL through a memory mapping, without a system
   // call. They still survive a crash of the process, and synced writes are just
@@ -252,44 +302,6 @@ struct DBOptions {
   // WalRecoveryMode::kAbsolute rejects.
   bool map_wal = false;
 
-  // Restore the options with which the database was last used, so that settings
-  // such as expire_after are not lost. Each option that you leave at its
-  // default gets its saved value; an option that you set to any other value
-  // keeps your value.
-  //
-  // This applies to keep_wal_bytes, max_space_bytes, max_total_wal_size, and
-  // all ColumnFamilyOptions except the memtable and cache sizes and
-  // disable_auto_compactions. You must still pass your own objects, such as a
-  // compaction filter (docs/changing-options.md).
-  bool use_saved_options = false;
-
-  // Set this for one Open after the clock has been ahead. The database
-  // remembers the time up to which values have expired, and this option resets
-  // that time to the clock's current time. Values that expired too early come
-  // back, unless a compaction has removed them (docs/expiry.md).
-  bool reset_expiry_time = false;
-
-  // Serve reads that miss the block cache from a memory mapping of the SSTable,
-  // without a system call. Checksums are still verified. However, a disk I/O
-  // error, or another program that truncates a table, can then kill the process
-  // with SIGBUS instead of failing a read. Mapped pages belong to the kernel's
-  // page cache, and do not count towards memory_budget.
-  bool map_tables = false;
-
-  // How long DB::Open waits while the database is open elsewhere, for example
-  // in a process that is about to exit. After that, it returns
-  // kFailedPrecondition (ErrorKind::kLocked). The duration must not be
-  // negative, and may be infinite.
-  absl::Duration lock_wait = absl::ZeroDuration();
-
-  // Let Close flush the memtables if the WAL files total at least 4 MiB and the
-  // disk has enough space. The closed database is then smaller, and opens
-  // faster. If this is false, or if the disk's free space is less than 1.5
-  // times the size of the WAL files, Close returns sooner and the next Open
-  // does that work. If the flush fails, the error is written to the LOG file
-  // and Close still succeeds, because the WAL contains all changes.
-  bool flush_on_close = true;
-
   // Keep writes with WriteOptions::no_slowdown from waiting for occasional
   // syncs. This is for threads that must not block, such as an event loop.
   //
@@ -301,11 +313,29 @@ struct DBOptions {
   // without no_slowdown.
   bool strict_no_slowdown = false;
 
-  // Give the first write the sequence number 1, as in RocksDB. Creating a
-  // column family normally consumes a sequence number. With this option, it
-  // does not, as long as the database's latest sequence number is still 0.
-  bool begin_at_sequence_zero = false;
+  // --- Background jobs.
 
+  // How many flushes and compactions may run at once, 1 to 256. One job is
+  // reserved for flushes and the others are for compactions, so 1 has the same
+  // effect as 2. The number of column families that are flushed in parallel is
+  // at most half of this value. The default thread pool grows to the largest
+  // value among its databases. If you set an executor, the executor decides how
+  // many threads there are.
+  int max_background_jobs = DefaultBackgroundJobs();
+  // The number of parts into which a large compaction is split, 1 to 64. The
+  // parts run in parallel if the executor has free threads. With more parts,
+  // level 0 is compacted sooner, but there are a few more small SSTables.
+  int max_subcompactions = 1;
+
+  // Limits how fast flushes and compactions write SSTables
+  // (lissom/rate_limiter.h). If null, there is no limit.
+  std::shared_ptr<RateLimiter> rate_limiter;
+
+  // --- Logging and statistics.
+
+  // Receives the log messages. If null, they go to the file LOG in the database
+  // directory.
+  std::shared_ptr<Logger> info_log;
   // The minimum severity of the messages that are written to the LOG file. The
   // startup lines at the top of the file are always written. A custom info_log
   // receives all messages.
@@ -316,134 +346,43 @@ struct DBOptions {
   // How many LOG files are kept, including the current one. At least 1.
   int keep_log_file_num = 2;
 
-  // The permissions of new files, regardless of the umask. It must be 0600 plus
-  // any of the bits in 0066. New directories get search (execute) permission
-  // for the users who may read the files. A custom file_system chooses its own
-  // permissions. This option is not saved with the database.
-  int file_mode = 0600;
+  // Listeners that a background task notifies, in order, of flushes,
+  // compactions, write stalls and errors (lissom/event_listener.h). None may be
+  // null.
+  std::vector<std::shared_ptr<EventListener>> listeners;
+  // Selects the calls whose latency is measured.
+  StatisticsLevel statistics_level = StatisticsLevel::kSampled;
 
-  // Preallocate disk space for WAL files, and keep a reserve of space for the
-  // case that the disk fills up. If this is false and the disk is full, even
-  // deletes and Open may fail (docs/disk-space.md). Setting it to false also
-  // disables map_wal. This option is not saved with the database.
-  //
-  // While another program is filling the disk, writes take space from the
-  // reserve. No file system can move space from one file to another atomically,
-  // so the other program can grab the space for a write just after the reserve
-  // has released it. The reserve includes a margin for this, but a program that
-  // wins most of these races can use it up.
-  bool allow_fallocate = true;
+  // --- Environment and testing.
 
-  // After a minute without writes, run flushes and compactions to reclaim the
-  // space of overwritten values. If you upload every new SSTable, as with
-  // incremental checkpoints, set this and adaptive_compaction to false. This
-  // option is not saved with the database.
-  bool compact_when_idle = true;
+  // The file system that stores the database. If null, FileSystem::Posix() is
+  // used.
+  std::shared_ptr<FileSystem> file_system;
+  // The source of time. If null, Clock::System() is used.
+  std::shared_ptr<Clock> clock;
+  // Runs the background work. If null, the database uses the thread pool that
+  // all databases in the process share (lissom/default_pool.h).
+  std::shared_ptr<Executor> executor;
 
-  // Start writing the WAL to the device whenever it has grown by this many
-  // bytes, without waiting for that. A synced write after many unsynced ones
-  // then has little left to write. This makes no write durable. 0 turns it off.
-  // This option is not saved with the database.
-  uint64_t wal_bytes_per_sync = 0;
-
-  // Let flushes and compactions write SSTables and blob files with direct I/O
-  // (O_DIRECT), bypassing the kernel's page cache. That takes less CPU time,
-  // and does not evict the pages that reads need. However, the first read of
-  // each new block then goes to the disk, so this suits only databases that are
-  // larger than memory. Reads and the WAL still use the page cache. It works on
-  // ext4 and XFS; elsewhere this option has no effect. This option is not saved
-  // with the database.
-  bool use_direct_io_for_flush_and_compaction = false;
+  // The seed for random numbers, which are used for file ids. With 0, the
+  // system provides the seed. Set it only to replay a test, because the files
+  // of two databases with the same seed can be mistaken for each other.
+  uint64_t random_seed = 0;
 };
 
 // The options of one column family.
 struct ColumnFamilyOptions {
+  // --- Keys and values.
+
   // The order of keys. It is fixed when the database or the column family is
   // created.
   std::shared_ptr<const Comparator> comparator = BytewiseComparator();
-
-  // The size at which a memtable is flushed, 64 KiB to 4 GiB. Larger memtables
-  // produce fewer and larger level-0 SSTables, but need more memory and make
-  // recovery take longer. If unset, it is 1/16 of memory_budget, and at most 64
-  // MiB.
-  std::optional<size_t> write_buffer_size;
-  // How many memtables may exist, including the active one, before writes wait
-  // for a flush. The range is 2 to 64; if unset, it is 4.
-  //
-  // The memtables of all column families together are limited to the size that
-  // is allowed for the default family's memtables. With many families,
-  // memtables are therefore flushed at a smaller size. Thousands of families
-  // may exceed a small limit, because each memtable takes at least a few KiB.
-  std::optional<int> max_write_buffer_number;
-
-  // The size of the cache for uncompressed blocks, indexes and filters, at most
-  // 64 TiB. All column families share the cache, so set this only in the
-  // Options for DB::Open. The memory for open SSTables and running compactions
-  // is charged to the cache. If unset, the size is memory_budget minus the
-  // memory for memtables, minus 3/16 of the budget for memory that is not
-  // tracked.
-  std::optional<size_t> block_cache_size;
-
-  // The size of an SSTable's data blocks before compression, 512 bytes to 1
-  // MiB. Larger blocks compress better and need a smaller index, but a Get
-  // reads more bytes.
-  size_t block_size = 4096;
-
-  // The compression for each level: element n applies to the SSTables of level
-  // n. The last element also applies to all deeper levels. There must be at
-  // least one element.
-  std::vector<Compression> compression = {
-      Compression::Auto(), Compression::Auto(), Compression::Auto()};
-
-  // The Bloom filter of each SSTable. With a custom comparator, it applies only
-  // if Comparator::EqualKeysHaveEqualBytes returns true.
-  FilterPolicy filter_policy = FilterPolicy::Bloom(10);
-
-  // The size at which a compaction starts a new output SSTable. The range is 16
-  // KiB to 64 GiB.
-  size_t target_file_size_base = size_t{64} << 20;
-  // The largest target size of the level that level 0 is compacted into, 16 KiB
-  // to 1 PiB. The actual targets are derived from the size of the last level.
-  uint64_t max_bytes_for_level_base = uint64_t{256} << 20;
-  // The ratio between the target sizes of consecutive levels, 2 to 100.
-  // With adaptive_compaction, the ratio may be smaller.
-  double max_bytes_for_level_multiplier = 10;
-
-  // The number of level-0 tables at which a compaction starts, 1 to 1000.
-  // With adaptive_compaction, it may wait for up to 12 more tables.
-  int level0_file_num_compaction_trigger = 4;
-  // The number of level-0 tables at which writes are slowed down, 1 to 10000.
-  int level0_slowdown_writes_trigger = 20;
-  // The number of level-0 tables at which writes stall. It must be greater than
-  // level0_file_num_compaction_trigger, and at most 10000. If compactions fail
-  // or run out of disk space at that point, puts return kResourceExhausted with
-  // the cause, while deletes are still accepted.
-  int level0_stop_writes_trigger = 36;
-
-  // Writes are slowed down when compactions have this many bytes left to
-  // rewrite.
-  uint64_t soft_pending_compaction_bytes_limit = uint64_t{64} << 30;
-  // Writes stall when compactions have this many bytes left to rewrite. It must
-  // be at least the soft limit.
-  uint64_t hard_pending_compaction_bytes_limit = uint64_t{256} << 30;
-  // Entries older than this are compacted into the last level. As a result,
-  // deleted and overwritten data is removed from the disk even if nothing more
-  // is written. (If the executor has no timers, this happens after the next
-  // flush.) With a compaction filter, SSTables in the last level are also
-  // rewritten each time they reach this age. This option does not make keys
-  // expire; see expire_after for that. Zero disables it.
-  absl::Duration ttl = absl::ZeroDuration();
 
   // Computes values from the operands of DB::Merge (lissom/merge_operator.h).
   // Its name is stored at the first merge. From then on, DB::Open requires an
   // operator with this name, or one whose CompatibleNames include it. If null,
   // merges are not possible.
   std::shared_ptr<const MergeOperator> merge_operator;
-
-  // The data structure that memtables use. It affects only speed. The skip list
-  // can be 10% faster if a single thread writes the same keys repeatedly, or
-  // with a custom comparator. Otherwise, use the tree.
-  MemtableRep memtable_rep = MemtableRep::kTree;
 
   // Every Put expires this long after it was written (see DB::PutWithExpiry),
   // and so does every ingested value. If you change this option, earlier puts
@@ -460,20 +399,61 @@ struct ColumnFamilyOptions {
   // null, compactions keep all values.
   std::shared_ptr<CompactionFilterFactory> compaction_filter_factory;
 
+  // --- Memory.
+
+  // The size at which a memtable is flushed, 64 KiB to 4 GiB. Larger memtables
+  // produce fewer and larger level-0 SSTables, but need more memory and make
+  // recovery take longer. If unset, it is 1/16 of memory_budget, and at most 64
+  // MiB.
+  std::optional<size_t> write_buffer_size;
+  // How many memtables may exist, including the active one, before writes wait
+  // for a flush. The range is 2 to 64; if unset, it is 4.
+  //
+  // The memtables of all column families together are limited to the size that
+  // is allowed for the default family's memtables. With many families,
+  // memtables are therefore flushed at a smaller size. Thousands of families
+  // may exceed a small limit, because each memtable takes at least a few KiB.
+  std::optional<int> max_write_buffer_number;
+
+  // The data structure that memtables use. It affects only speed. The skip list
+  // can be 10% faster if a single thread writes the same keys repeatedly, or
+  // with a custom comparator. Otherwise, use the tree.
+  MemtableRep memtable_rep = MemtableRep::kTree;
+
+  // The size of the cache for uncompressed blocks, indexes and filters, at most
+  // 64 TiB. All column families share the cache, so set this only in the
+  // Options for DB::Open. The memory for open SSTables and running compactions
+  // is charged to the cache. If unset, the size is memory_budget minus the
+  // memory for memtables, minus 3/16 of the budget for memory that is not
+  // tracked.
+  std::optional<size_t> block_cache_size;
+
+  // --- SSTable format.
+
+  // The size of an SSTable's data blocks before compression, 512 bytes to 1
+  // MiB. Larger blocks compress better and need a smaller index, but a Get
+  // reads more bytes.
+  size_t block_size = 4096;
+
+  // The compression for each level: element n applies to the SSTables of level
+  // n. The last element also applies to all deeper levels. There must be at
+  // least one element.
+  std::vector<Compression> compression = {
+      Compression::Auto(), Compression::Auto(), Compression::Auto()};
+
+  // The Bloom filter of each SSTable. With a custom comparator, it applies only
+  // if Comparator::EqualKeysHaveEqualBytes returns true.
+  FilterPolicy filter_policy = FilterPolicy::Bloom(10);
+
   // Adds key prefixes to the Bloom filters of new SSTables, so that iterators
   // with ReadOptions::prefix can skip tables. It never changes a result. It
   // requires one of the two built-in comparators.
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
 
-  // Do not start compactions automatically; CompactRange still works. Set this
-  // with DB::SetOptions to pause compactions.
-  bool disable_auto_compactions = false;
-
   // Flushes and compactions store values of at least this size in blob files
   // instead of SSTables, so that later compactions need not rewrite them
   // (docs/large-values.md). The range is 16 bytes to 1 GiB; with 0, all values
-  // stay in tables. Releases that do not have this option cannot open a
-  // database that has used it.
+  // stay in tables.
   //
   // A scan reads each value from its blob file separately. Unless
   // allow_unprepared_value is set, it asks the kernel to read ahead up to 32
@@ -481,12 +461,57 @@ struct ColumnFamilyOptions {
   // to blob files.
   size_t min_blob_size = 0;
 
+  // --- Compactions.
+
+  // The size at which a compaction starts a new output SSTable. The range is 16
+  // KiB to 64 GiB.
+  size_t target_file_size_base = size_t{64} << 20;
+  // The largest target size of the level that level 0 is compacted into, 16 KiB
+  // to 1 PiB. The actual targets are derived from the size of the last level.
+  uint64_t max_bytes_for_level_base = uint64_t{256} << 20;
+  // The ratio between the target sizes of consecutive levels, 2 to 100.
+  // With adaptive_compaction, the ratio may be smaller.
+  double max_bytes_for_level_multiplier = 10;
+
+  // The number of level-0 tables at which a compaction starts, 1 to 1000.
+  // With adaptive_compaction, it may wait for up to 12 more tables.
+  int level0_file_num_compaction_trigger = 4;
+
   // Let compactions adapt to the workload (docs/compaction.md). They are
   // postponed while nothing reads, which saves writes and takes additional disk
   // space of up to 25% of the live data. They run early when reads lose time.
   // If this is false, compactions follow the fixed targets that the level-0
   // trigger and the level sizes set.
   bool adaptive_compaction = true;
+
+  // Entries older than this are compacted into the last level. As a result,
+  // deleted and overwritten data is removed from the disk even if nothing more
+  // is written. (If the executor has no timers, this happens after the next
+  // flush.) With a compaction filter, SSTables in the last level are also
+  // rewritten each time they reach this age. This option does not make keys
+  // expire; see expire_after for that. Zero disables it.
+  absl::Duration ttl = absl::ZeroDuration();
+
+  // Do not start compactions automatically; CompactRange still works. Set this
+  // with DB::SetOptions to pause compactions.
+  bool disable_auto_compactions = false;
+
+  // --- Limits that stall writes.
+
+  // The number of level-0 tables at which writes are slowed down, 1 to 10000.
+  int level0_slowdown_writes_trigger = 20;
+  // The number of level-0 tables at which writes stall. It must be greater than
+  // level0_file_num_compaction_trigger, and at most 10000. If compactions fail
+  // or run out of disk space at that point, puts return kResourceExhausted with
+  // the cause, while deletes are still accepted.
+  int level0_stop_writes_trigger = 36;
+
+  // Writes are slowed down when compactions have this many bytes left to
+  // rewrite.
+  uint64_t soft_pending_compaction_bytes_limit = uint64_t{64} << 30;
+  // Writes stall when compactions have this many bytes left to rewrite. It must
+  // be at least the soft limit.
+  uint64_t hard_pending_compaction_bytes_limit = uint64_t{256} << 30;
 };
 
 struct LISSOM_EXPORT Options : DBOptions, ColumnFamilyOptions {
@@ -621,8 +646,7 @@ struct WriteOptions {
   // flushes and compactions, and for disk space. After that it returns
   // kDeadlineExceeded, and nothing is written. The timeout also limits the wait
   // for keys that a transaction has locked; if it is infinite, that wait is
-  // limited to 10 seconds. After a flush of writes with `disable_wal` has
-  // started, a write may exceed the timeout while it waits for a few syncs.
+  // limited to 10 seconds.
   absl::Duration timeout = absl::InfiniteDuration();
 
   // Accept this write, even if it contains puts, when disk space is so short

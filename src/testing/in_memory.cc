@@ -2,8 +2,8 @@
 
 #include <string>
 
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/memory_file_system.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -11,11 +11,11 @@
 
 #include "absl/status/status.h"
 #include "gmock/gmock.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "util/error.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::bounded_disk {

@@ -7,9 +7,9 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom::direct_io_test {

@@ -18,9 +18,9 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::directory_test {
 namespace {

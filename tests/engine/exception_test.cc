@@ -21,13 +21,13 @@
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::exception_test {
 namespace {

@@ -24,6 +24,7 @@
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/resource_manager.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
@@ -32,7 +33,6 @@
 #include "tests/support/open_db.h"
 #include "tests/support/poll_again.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 #include "util/threads/mutex.h"
 

@@ -15,12 +15,12 @@
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/random.h"
 
 namespace lissom::merge_chain_test {

@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "lissom/forwarding_file_system.h"
 #include "tests/engine/packed_fixture.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::packed_erasure_test {
 namespace {

@@ -16,6 +16,7 @@
 #include "db/bindings.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/merge_operator.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
@@ -23,7 +24,6 @@
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::slow_reads_test {
 namespace {

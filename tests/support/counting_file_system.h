@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "lissom/file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/error.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom {
 

@@ -5,6 +5,7 @@
 #define LISSOM_TESTS_SUPPORT_NULL_FILE_SYSTEM_H_
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -48,6 +49,20 @@ class NullFileSystem final : public FileSystem {
   absl::Status SyncDirectory(const std::string&) override { return Refusal(); }
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string&) override {
+    return Refusal();
+  }
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string&) override {
+    return nullptr;
+  }
+  std::optional<uint64_t> FreeBytes(const std::string&) override {
+    return std::nullopt;
+  }
+  absl::Status LinkFile(const std::string&, const std::string&,
+                        const IoContext&) override {
+    return Refusal();
+  }
+  absl::Status SyncFile(const std::string&, const IoContext&) override {
     return Refusal();
   }
 

@@ -18,9 +18,9 @@
 #include <utility>
 
 #include "lissom/file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "util/error.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {

@@ -11,10 +11,10 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/time/time.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/status.h"
 #include "util/check.h"
 #include "util/os/descriptor_allowance.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/threads/epoch.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"

@@ -36,25 +36,6 @@ void WritableFile::AllowDirectIo() {}
 
 absl::Status FileLock::CheckInPlace() const { return absl::OkStatus(); }
 
-absl::StatusOr<std::shared_ptr<FileSystem>> FileSystem::OpenDirectory(
-    const std::string&) {
-  return nullptr;
-}
-
-std::optional<uint64_t> FileSystem::FreeBytes(const std::string&) {
-  return std::nullopt;
-}
-
-absl::Status FileSystem::LinkFile(const std::string&, const std::string&,
-                                  const IoContext&) {
-  return absl::UnimplementedError(
-      "this file system does not support hard links");
-}
-
-absl::Status FileSystem::SyncFile(const std::string&, const IoContext&) {
-  return absl::UnimplementedError("this file system cannot sync a closed file");
-}
-
 absl::Status FileSystem::PunchHole(const std::string&, uint64_t, uint64_t,
                                    const IoContext&) {
   return absl::UnimplementedError("this file system cannot punch holes");

@@ -40,6 +40,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -152,6 +153,15 @@ class LISSOM_EXPORT MemoryFileSystem final : public FileSystem {
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override;
   bool MayBeLocked(const std::string& path) override;
+  // Returns null.
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string& /*path*/) override {
+    return nullptr;
+  }
+  // Returns nullopt, because the space is not limited.
+  std::optional<uint64_t> FreeBytes(const std::string& /*path*/) override {
+    return std::nullopt;
+  }
   absl::Status LinkFile(const std::string& from, const std::string& to,
                         const IoContext& context) override;
   absl::Status SyncFile(const std::string& path,

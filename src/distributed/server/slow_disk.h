@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "lissom/file_system.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::server {

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/threads/background_thread.h"
 
 namespace lissom::rocksdb_c {

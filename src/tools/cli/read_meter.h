@@ -12,7 +12,7 @@
 #include <string>
 
 #include "lissom/file_system.h"
-#include "util/os/forwarding_file_system.h"
+#include "util/os/read_only_file_system.h"
 
 namespace lissom::tools {
 

@@ -10,9 +10,9 @@
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
+#include "lissom/forwarding_file_system.h"
 #include "tests/db/ingest/ingest_world.h"
 #include "tests/support/small_disk.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::staged_tables_test {
 namespace {

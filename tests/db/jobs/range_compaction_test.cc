@@ -9,11 +9,11 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/repair.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/small_disk.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"
 

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -80,6 +81,20 @@ class FailingFileSystem final : public FileSystem {
   absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
       const std::string& path) override {
     return base_->LockFile(path);
+  }
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string&) override {
+    return nullptr;
+  }
+  std::optional<uint64_t> FreeBytes(const std::string&) override {
+    return std::nullopt;
+  }
+  absl::Status LinkFile(const std::string&, const std::string&,
+                        const IoContext&) override {
+    return absl::UnimplementedError("not supported");
+  }
+  absl::Status SyncFile(const std::string&, const IoContext&) override {
+    return absl::UnimplementedError("not supported");
   }
 
  private:

@@ -11,10 +11,10 @@
 
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "table/format/blob_reference.h"
 #include "tests/db/read/expiry_world.h"
 #include "tests/support/open_db.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/status_macros.h"
 
 namespace lissom::read_requests_test {

@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "lissom/backup.h"
 #include "lissom/comparator.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/status.h"
 #include "tests/db/read_only/writer_world.h"
 #include "tests/support/by_length.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/random.h"
 
 namespace lissom::state_follower_test {

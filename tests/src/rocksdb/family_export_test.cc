@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
@@ -20,7 +21,6 @@
 #include "tests/src/rocksdb/import_metadata.h"
 #include "util/coding.h"
 #include "util/hash.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/threads/sync_point.h"
 #include "util/write_times.h"
 

@@ -1,4 +1,4 @@
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 
 #include <memory>
 #include <span>
@@ -10,6 +10,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "util/os/read_only_file_system.h"
 
 namespace lissom::forwarding_file_system_test {
 namespace {

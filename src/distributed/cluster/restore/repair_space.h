@@ -22,7 +22,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "lissom/file_system.h"
-#include "util/os/forwarding_file_system.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::cluster {

@@ -10,13 +10,13 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/distributed/cluster/controller/node_place.h"
 #include "src/distributed/cluster/map/map_bytes.h"
 #include "src/distributed/cluster/store/stored_map.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 
 namespace lissom::rejoin_test {
 namespace {

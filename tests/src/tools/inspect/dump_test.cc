@@ -12,6 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/db.h"
+#include "lissom/forwarding_file_system.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/write_batch.h"
@@ -25,7 +26,6 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/records.h"
 #include "tests/support/test_env.h"
-#include "util/os/forwarding_file_system.h"
 #include "util/os/manual_clock.h"
 
 namespace lissom::tools::dump_test {

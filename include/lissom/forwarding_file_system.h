@@ -1,11 +1,14 @@
-// Base classes for file systems that pass calls on to another one.
-// ForwardingFileSystem passes on all calls except OpenDirectory: the file
-// system that OpenDirectory returns would bypass the functions that a subclass
-// overrides. ReadOnlyFileSystem refuses all calls that would change a file.
+// ForwardingFileSystem is the base class for a file system that wraps another
+// one, for example to count calls or to add delays. It passes each call on to
+// that file system, so override only the calls that you want to change.
 //
-// Thread-safe if the other file system is.
-#ifndef LISSOM_UTIL_OS_FORWARDING_FILE_SYSTEM_H_
-#define LISSOM_UTIL_OS_FORWARDING_FILE_SYSTEM_H_
+// Two calls need care. OpenDirectory returns null, because the other file
+// system's result would bypass your overrides. And OpenReserve does not call
+// your Create.
+//
+// Threads: thread-safe if the other file system is.
+#ifndef LISSOM_FORWARDING_FILE_SYSTEM_H_
+#define LISSOM_FORWARDING_FILE_SYSTEM_H_
 
 #include <cstdint>
 #include <memory>
@@ -18,13 +21,15 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "lissom/export.h"
 #include "lissom/file_system.h"
-#include "lissom/status.h"
+#include "lissom/require_cxx20.h"
 
 namespace lissom {
 
-class ForwardingFileSystem : public FileSystem {
+class LISSOM_EXPORT ForwardingFileSystem : public FileSystem {
  public:
+  // Wraps `base`, which must not be null.
   explicit ForwardingFileSystem(std::shared_ptr<FileSystem> base)
       : base_(std::move(base)) {}
 
@@ -64,6 +69,10 @@ class ForwardingFileSystem : public FileSystem {
       const std::string& path) override {
     return base_->LockFile(path);
   }
+  absl::StatusOr<std::shared_ptr<FileSystem>> OpenDirectory(
+      const std::string& /*path*/) override {
+    return nullptr;
+  }
   std::optional<uint64_t> FreeBytes(const std::string& path) override {
     return base_->FreeBytes(path);
   }
@@ -88,70 +97,17 @@ class ForwardingFileSystem : public FileSystem {
   }
 
  protected:
+  // Returns the wrapped file system.
   FileSystem& base() const { return *base_; }
 
  private:
   const std::shared_ptr<FileSystem> base_;
 };
 
-// Every call that would change a file returns kFailedPrecondition with the
-// message "PATH: WHY".
-class ReadOnlyFileSystem : public ForwardingFileSystem {
- public:
-  // `why` must outlive this object.
-  ReadOnlyFileSystem(std::shared_ptr<FileSystem> base, std::string_view why)
-      : ForwardingFileSystem(std::move(base)), why_(why) {}
-
-  absl::StatusOr<std::unique_ptr<WritableFile>> Create(const std::string& path,
-                                                       const IoContext&) final {
-    return Refused(path);
-  }
-  absl::Status RemoveFile(const std::string& path, const IoContext&) final {
-    return Refused(path);
-  }
-  absl::Status RenameFile(const std::string& from, const std::string&,
-                          const IoContext&) final {
-    return Refused(from);
-  }
-  absl::Status CreateDirectory(const std::string& path) final {
-    return Refused(path);
-  }
-  absl::Status RemoveDirectory(const std::string& path) final {
-    return Refused(path);
-  }
-  absl::Status SyncDirectory(const std::string& path) final {
-    return Refused(path);
-  }
-  absl::StatusOr<std::unique_ptr<FileLock>> LockFile(
-      const std::string& path) final {
-    return Refused(path);
-  }
-  absl::Status LinkFile(const std::string&, const std::string& to,
-                        const IoContext&) final {
-    return Refused(to);
-  }
-  absl::Status PunchHole(const std::string& path, uint64_t, uint64_t,
-                         const IoContext&) final {
-    return Refused(path);
-  }
-  absl::StatusOr<std::unique_ptr<WritableFile>> OpenReserve(
-      const std::string& path, const IoContext&) final {
-    return Refused(path);
-  }
-
- private:
-  absl::Status Refused(const std::string& path) const {
-    return WithDetail(
-        absl::FailedPreconditionError(path + ": " + std::string(why_)),
-        {.kind = ErrorKind::kReadOnly});
-  }
-
-  const std::string_view why_;
-};
-
 // A file that passes all reads on to another one.
-class ForwardingRandomAccessFile : public RandomAccessFile {
+class LISSOM_EXPORT ForwardingRandomAccessFile : public RandomAccessFile {
  public:
+  // Wraps `base`, which must not be null.
   explicit ForwardingRandomAccessFile(std::unique_ptr<RandomAccessFile> base)
       : base_(std::move(base)) {}
 
@@ -173,6 +129,7 @@ class ForwardingRandomAccessFile : public RandomAccessFile {
   bool PreventHoles() override { return base_->PreventHoles(); }
 
  protected:
+  // Returns the wrapped file.
   const RandomAccessFile& base() const { return *base_; }
 
  private:
@@ -180,8 +137,9 @@ class ForwardingRandomAccessFile : public RandomAccessFile {
 };
 
 // A file that passes all writes on to another one.
-class ForwardingWritableFile : public WritableFile {
+class LISSOM_EXPORT ForwardingWritableFile : public WritableFile {
  public:
+  // Wraps `base`, which must not be null.
   explicit ForwardingWritableFile(std::unique_ptr<WritableFile> base)
       : base_(std::move(base)) {}
 
@@ -218,4 +176,4 @@ class ForwardingWritableFile : public WritableFile {
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_OS_FORWARDING_FILE_SYSTEM_H_
+#endif  // LISSOM_FORWARDING_FILE_SYSTEM_H_
