@@ -98,13 +98,33 @@ WritePathDeps DbImpl::WriteDeps() {
 }
 
 DbDeps DbImpl::SharedDeps() {
-  return DbDeps(
-      {*this}, {parts_.options}, {parts_.path, parts_.lock, *parts_.source},
-      {*parts_.options.executor, parts_.pool}, {*parts_.versions},
-      {memtable_memory_}, {metrics_}, {events_}, {space_, *parts_.reserve},
-      {logs_}, {*writes_}, {*snapshots_}, {state_, state_.mu()}, {families_},
-      {locks_}, {parts_.hold.get(), parts_.close_saves_unlogged}, {cleaner_},
-      {output_}, {compactions_}, {flushes_}, {sealer_});
+  return {.owner = *this,
+          .options = parts_.options,
+          .path = parts_.path,
+          .lock = parts_.lock,
+          .source = *parts_.source,
+          .executor = *parts_.options.executor,
+          .pool = parts_.pool,
+          .versions = *parts_.versions,
+          .memory = memtable_memory_,
+          .metrics = metrics_,
+          .events = events_,
+          .space = space_,
+          .reserve = *parts_.reserve,
+          .logs = logs_,
+          .writes = *writes_,
+          .snapshots = *snapshots_,
+          .state = state_,
+          .mu = state_.mu(),
+          .families = families_,
+          .locks = locks_,
+          .hold = parts_.hold.get(),
+          .close_saves_unlogged = parts_.close_saves_unlogged,
+          .cleaner = cleaner_,
+          .output = output_,
+          .compactions = compactions_,
+          .flushes = flushes_,
+          .sealer = sealer_};
 }
 
 DbImpl::~DbImpl() {

@@ -28,13 +28,9 @@
 
 namespace lissom {
 
-using CheckpointerDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
-           part::Writes, part::State, part::Families, part::Cleaner>;
-
 class Checkpointer {
  public:
-  explicit Checkpointer(const CheckpointerDeps& deps) : deps_(deps) {}
+  explicit Checkpointer(const DbDeps& deps) : deps_(deps) {}
 
   // Implements DbCore::Freeze.
   absl::Status Freeze(const std::vector<uint32_t>& families, FrozenDbUser use);
@@ -68,7 +64,7 @@ class Checkpointer {
   // Are all memtables flushed that have changes up to the sequence of `pin`?
   bool IsFlushed(const Pin& pin) const LISSOM_DB_LOCKED;
 
-  const CheckpointerDeps deps_;
+  const DbDeps deps_;
   int changes_waiting_ ABSL_GUARDED_BY(db_mutex) = 0;  // In LeadWithoutPins.
   // Of the checkpoints that wait for a flush.
   std::vector<std::shared_ptr<Pin>> pins_ ABSL_GUARDED_BY(db_mutex);

@@ -49,19 +49,13 @@
 
 namespace lissom {
 
-using BackpressureDeps =
-    DepsOn<part::Options, part::Directory, part::Executor, part::Metrics,
-           part::Events, part::Space, part::Logs, part::Writes, part::State,
-           part::Families, part::Cleaner, part::Compactions, part::Flushes,
-           part::Sealer>;
-
 class Backpressure {
  public:
   // Small writes may still fit, and keep background work going without an end.
   // So an ingestion gives up when it has waited so long for space.
   static constexpr absl::Duration kMaxIngestionWait = absl::Seconds(30);
 
-  Backpressure(const BackpressureDeps& deps, MemtableBudget& budget)
+  Backpressure(const DbDeps& deps, MemtableBudget& budget)
       : deps_(deps),
         budget_(budget),
         allowance_(deps),
@@ -168,7 +162,7 @@ class Backpressure {
   // Tells the listeners if the condition has changed.
   void NoteCondition(StallCondition now, const Obstacle& why) LISSOM_DB_LOCKED;
 
-  const BackpressureDeps deps_;
+  const DbDeps deps_;
   MemtableBudget& budget_;
   DiskAllowance allowance_;
   Slowdown slowdown_;

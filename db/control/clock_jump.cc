@@ -10,7 +10,7 @@
 namespace lissom {
 namespace {
 
-absl::Status BeginAndSaveEra(const ClockJumpDeps& deps) {
+absl::Status BeginAndSaveEra(const DbDeps& deps) {
   const SequenceNumber last = deps.writes.last_sequence();
   // After a crash, new values must not get the sequences of the old era.
   deps.versions.RaiseLastSequence(last);
@@ -25,7 +25,7 @@ absl::Status BeginAndSaveEra(const ClockJumpDeps& deps) {
 
 }  // namespace
 
-absl::Status HandleClockJump(const ClockJumpDeps& deps, ExpiryTime expiry,
+absl::Status HandleClockJump(const DbDeps& deps, ExpiryTime expiry,
                              const WaitLimit& wait_limit) {
   const auto lead = [&]() -> absl::Status {
     // Another write may have done it.

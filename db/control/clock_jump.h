@@ -9,13 +9,10 @@
 
 namespace lissom {
 
-using ClockJumpDeps = DepsOn<part::Options, part::Versions, part::Writes,
-                             part::Snapshots, part::State, part::Output>;
-
 // Makes sure that later values live until `expiry`, also after a restart. If
 // that needs a new era, it becomes the leader and syncs the logs and an edit.
 // The errors are those of a write. Requires: the database's mutex is not held.
-absl::Status HandleClockJump(const ClockJumpDeps& deps, ExpiryTime expiry,
+absl::Status HandleClockJump(const DbDeps& deps, ExpiryTime expiry,
                              const WaitLimit& wait_limit);
 
 }  // namespace lissom

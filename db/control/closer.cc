@@ -11,7 +11,7 @@
 
 namespace lissom {
 
-bool JobsAreIdle(const CloserDeps& deps) {
+bool JobsAreIdle(const DbDeps& deps) {
   return deps.sealer.log_job().idle() && deps.flushes.job().idle() &&
          deps.compactions.job().running() == 0 && !deps.compactions.IsPending();
 }

@@ -23,23 +23,16 @@
 
 namespace lissom {
 
-using CloserDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Executor,
-           part::Versions, part::Events, part::Space, part::Logs, part::Writes,
-           part::State, part::Families, part::Locks, part::Binding,
-           part::Cleaner, part::Output, part::Compactions, part::Flushes,
-           part::Sealer>;
-
 // Are the jobs idle that create logs, flush and compact? A task without work
 // may still be queued.
-bool JobsAreIdle(const CloserDeps& deps) LISSOM_DB_LOCKED;
+bool JobsAreIdle(const DbDeps& deps) LISSOM_DB_LOCKED;
 
 class Closer {
  public:
   // Smaller logs are replayed in a few hundredths of a second.
   static constexpr uint64_t kMinLogBytesToFlush = uint64_t{4} << 20;
 
-  Closer(const CloserDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
+  Closer(const DbDeps& deps, Tuner& tuner) : deps_(deps), tuner_(tuner) {}
 
   // DB::Close.
   absl::Status Close();
@@ -53,7 +46,7 @@ class Closer {
   bool ShouldFlush();
   absl::Status FlushClosedLogs();
 
-  const CloserDeps deps_;
+  const DbDeps deps_;
   Tuner& tuner_;
   // Only the call that finishes the close uses these.
   bool flushes_ = false;      // ShouldFlush has said so.

@@ -18,13 +18,9 @@
 
 namespace lissom {
 
-using DiskAllowanceDeps =
-    DepsOn<part::Directory, part::Space, part::Writes, part::State,
-           part::Families, part::Cleaner, part::Compactions>;
-
 class DiskAllowance {
  public:
-  explicit DiskAllowance(const DiskAllowanceDeps& deps) : deps_(deps) {}
+  explicit DiskAllowance(const DbDeps& deps) : deps_(deps) {}
 
   // True: any write of `bytes` may go on, or one that has only deletes. False:
   // ask Measure.
@@ -87,7 +83,7 @@ class DiskAllowance {
     return allowed.fetch_sub(size, std::memory_order_relaxed) > size;
   }
 
-  const DiskAllowanceDeps deps_;
+  const DbDeps deps_;
   // The bytes that are allowed in advance. Relaxed: they guard no other data.
   std::atomic<int64_t> for_any_{0};
   std::atomic<int64_t> for_deletes_{0};

@@ -29,15 +29,9 @@
 
 namespace lissom {
 
-using ErrorHandlerDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
-           part::Metrics, part::Events, part::Logs, part::Writes, part::State,
-           part::Families, part::Cleaner, part::Output, part::Compactions,
-           part::Flushes, part::Sealer>;
-
 class ErrorHandler {
  public:
-  explicit ErrorHandler(const ErrorHandlerDeps& deps) : deps_(deps) {}
+  explicit ErrorHandler(const DbDeps& deps) : deps_(deps) {}
 
   // As WriteOwner::OnLatched: wakes the threads that wait, tells the
   // listeners, and plans to resume if the cause may pass.
@@ -59,7 +53,7 @@ class ErrorHandler {
   void ResumeAfter(absl::Duration delay) LISSOM_DB_LOCKED;
   void ResumeByItself();
 
-  const ErrorHandlerDeps deps_;
+  const DbDeps deps_;
   absl::Duration refused_at_ ABSL_GUARDED_BY(db_mutex) = absl::ZeroDuration();
   int resume_failures_ ABSL_GUARDED_BY(db_mutex) = 0;  // In a row.
   // An automatic Resume runs, or a timer for one is set.

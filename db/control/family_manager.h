@@ -28,16 +28,12 @@
 
 namespace lissom {
 
-using FamilyManagerDeps = DepsOn<part::Owner, part::Options, part::Directory,
-                                 part::Versions, part::Space, part::Writes,
-                                 part::State, part::Families, part::Output>;
-
 // Identifies a family in an edit, without its merge operator and its settings.
 VersionEdit::Family DescriptionOf(const Family& family);
 
 class FamilyManager {
  public:
-  explicit FamilyManager(const FamilyManagerDeps& deps)
+  explicit FamilyManager(const DbDeps& deps)
       : deps_(deps), max_total_wal_size_(deps_.options.max_total_wal_size) {}
 
   // Adds the families that the manifest has, by id. Call it once, before the
@@ -69,7 +65,7 @@ class FamilyManager {
   absl::Status InstallFamilies(VersionEdit& edit,
                                FamilyRegistry::Change change);
 
-  const FamilyManagerDeps deps_;
+  const DbDeps deps_;
   uint64_t max_total_wal_size_ ABSL_GUARDED_BY(db_mutex);
 };
 

@@ -21,12 +21,9 @@
 
 namespace lissom {
 
-using FlushTriggersDeps = DepsOn<part::Writes, part::Snapshots, part::State,
-                                 part::Families, part::Compactions>;
-
 class FlushTriggers {
  public:
-  FlushTriggers(const FlushTriggersDeps& deps, MemtableBudget& budget)
+  FlushTriggers(const DbDeps& deps, MemtableBudget& budget)
       : deps_(deps), budget_(budget) {}
 
   // The batch was written. Requests a flush of each family in which its range
@@ -48,7 +45,7 @@ class FlushTriggers {
   void CompactSlowTables(uint32_t id);
   void FlushSkippedTombstones(uint32_t family, uint64_t memtable_id);
 
-  const FlushTriggersDeps deps_;
+  const DbDeps deps_;
   MemtableBudget& budget_;
   // The families for MeasureRangeDeletes, and whether its timer is set.
   std::set<uint32_t> unmeasured_ ABSL_GUARDED_BY(db_mutex);

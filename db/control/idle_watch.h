@@ -24,13 +24,9 @@
 
 namespace lissom {
 
-using IdleWatchDeps =
-    DepsOn<part::Options, part::Space, part::Writes, part::State,
-           part::Families, part::Compactions, part::Flushes, part::Sealer>;
-
 class IdleWatch {
  public:
-  explicit IdleWatch(const IdleWatchDeps& deps) : deps_(deps) {}
+  explicit IdleWatch(const DbDeps& deps) : deps_(deps) {}
 
   // Sets the timer if it is needed.
   void Watch() LISSOM_DB_LOCKED;
@@ -39,7 +35,7 @@ class IdleWatch {
   void Look();
   bool FlushMayFreeMuch() LISSOM_DB_LOCKED;
 
-  const IdleWatchDeps deps_;
+  const DbDeps deps_;
   bool has_timer_ ABSL_GUARDED_BY(db_mutex) = false;
   // The visible sequence at the last look, and how many looks have found it
   // unchanged.

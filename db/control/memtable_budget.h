@@ -36,10 +36,6 @@
 
 namespace lissom {
 
-using MemtableBudgetDeps =
-    DepsOn<part::Options, part::Executor, part::Memory, part::Writes,
-           part::State, part::Families, part::Flushes, part::Sealer>;
-
 class MemtableBudget final : public MemtableMemory::Member {
  public:
   static constexpr size_t kNoLimit = SIZE_MAX;
@@ -54,7 +50,7 @@ class MemtableBudget final : public MemtableMemory::Member {
     }
   };
 
-  explicit MemtableBudget(const MemtableBudgetDeps& deps)
+  explicit MemtableBudget(const DbDeps& deps)
       : deps_(deps),
         active_(deps.writes.memtables()),
         queue_(deps.flushes.queue()) {}
@@ -118,7 +114,7 @@ class MemtableBudget final : public MemtableMemory::Member {
   void KeepMemory() LISSOM_DB_LOCKED;
   void WatchKeptMemory() LISSOM_DB_LOCKED;
 
-  const MemtableBudgetDeps deps_;
+  const DbDeps deps_;
   const ActiveMemtables& active_;
   const FlushQueue& queue_;
   bool seal_largest_ = false;      // Only the leader uses it.

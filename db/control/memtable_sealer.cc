@@ -28,7 +28,7 @@ bool HasFamily(const Keyspaces& keyspaces, uint32_t family) {
 
 }  // namespace
 
-MemtableSealer::MemtableSealer(const MemtableSealerDeps& deps)
+MemtableSealer::MemtableSealer(const DbDeps& deps)
     : deps_(deps),
       memtables_(deps.writes.memtables()),
       log_job_(

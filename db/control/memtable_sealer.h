@@ -28,13 +28,9 @@
 
 namespace lissom {
 
-using MemtableSealerDeps = DepsOn<part::Owner, part::Options, part::Executor,
-                                  part::Metrics, part::Logs, part::Writes,
-                                  part::State, part::Families, part::Flushes>;
-
 class MemtableSealer {
  public:
-  explicit MemtableSealer(const MemtableSealerDeps& deps);
+  explicit MemtableSealer(const DbDeps& deps);
 
   // Those with changes in their active memtables: all, or at most this one.
   Keyspaces ChangedKeyspaces(const Family* only = nullptr);
@@ -87,7 +83,7 @@ class MemtableSealer {
   void PokeLogJob() LISSOM_DB_LOCKED;
   void RunLogJob();
 
-  const MemtableSealerDeps deps_;
+  const DbDeps deps_;
   ActiveMemtables& memtables_;
   // The last sequence when memtables were last sealed.
   SequenceNumber last_seal_ = 0;

@@ -18,15 +18,10 @@
 
 namespace lissom {
 
-using MetricsReporterDeps =
-    DepsOn<part::Options, part::Directory, part::Versions, part::Metrics,
-           part::Events, part::Logs, part::Writes, part::Snapshots, part::State,
-           part::Families, part::Compactions, part::Flushes>;
-
 class MetricsReporter {
  public:
   // `batch_bytes`: as in DbCore.
-  MetricsReporter(const MetricsReporterDeps& deps, Backpressure& backpressure,
+  MetricsReporter(const DbDeps& deps, Backpressure& backpressure,
                   Submitter& submitter,
                   const std::atomic<uint64_t>& batch_bytes)
       : deps_(deps),
@@ -44,7 +39,7 @@ class MetricsReporter {
   void LogMetrics(bool closing) noexcept;
 
  private:
-  const MetricsReporterDeps deps_;
+  const DbDeps deps_;
   Backpressure& backpressure_;
   Submitter& submitter_;
   const std::atomic<uint64_t>& batch_bytes_;

@@ -42,9 +42,6 @@ struct FamilyShare {
   bool has_put = false;  // Or a merge. Other changes may free space.
 };
 
-using SlowdownDeps = DepsOn<part::Metrics, part::State, part::Families,
-                            part::Compactions, part::Flushes>;
-
 class Slowdown {
  public:
   struct Delay {
@@ -53,7 +50,7 @@ class Slowdown {
     std::optional<uint32_t> family = {};  // nullopt: it is for the space.
   };
 
-  Slowdown(const SlowdownDeps& deps, MemtableBudget& budget)
+  Slowdown(const DbDeps& deps, MemtableBudget& budget)
       : deps_(deps), budget_(budget) {}
 
   // Returns the delay of a write, and charges its bytes to later writes.
@@ -87,7 +84,7 @@ class Slowdown {
                              bool no_slowdown = false) LISSOM_DB_LOCKED;
   std::optional<Rate> RateNearSpaceLimit() const LISSOM_DB_LOCKED;
 
-  const SlowdownDeps deps_;
+  const DbDeps deps_;
   MemtableBudget& budget_;
   // Counts the calls of NoteShape.
   uint64_t shapes_ ABSL_GUARDED_BY(db_mutex) = 1;

@@ -35,7 +35,7 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
 }
 
 // Only a compaction frees the space of tombstones that are puts.
-[[gnu::noinline]] void ReserveStep(const SubmitterDeps& deps) {
+[[gnu::noinline]] void ReserveStep(const DbDeps& deps) {
   if (deps.space.reserves_step()) return;
   MutexLock lock(deps.mu);
   deps.space.ReserveStep();
@@ -44,7 +44,7 @@ void NameOperatorsOf(std::span<const uint32_t> merged, WriteRequest& request) {
 
 }  // namespace
 
-Submitter::Submitter(const SubmitterDeps& deps, uint64_t database,
+Submitter::Submitter(const DbDeps& deps, uint64_t database,
                      Backpressure& backpressure, FlushTriggers& triggers)
     : deps_(deps),
       database_(database),

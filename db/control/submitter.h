@@ -34,11 +34,6 @@
 
 namespace lissom {
 
-using SubmitterDeps =
-    DepsOn<part::Options, part::Versions, part::Memory, part::Metrics,
-           part::Space, part::Writes, part::Snapshots, part::State,
-           part::Families, part::Locks, part::Cleaner, part::Output>;
-
 // How a write, such as the commit of a transaction, differs from a plain one.
 struct CommitTerms {
   const WriteCheck* check = nullptr;  // See WriteRequest. Null: none.
@@ -54,8 +49,8 @@ struct CommitTerms {
 class Submitter {
  public:
   // `database`: DbCore::number.
-  Submitter(const SubmitterDeps& deps, uint64_t database,
-            Backpressure& backpressure, FlushTriggers& triggers);
+  Submitter(const DbDeps& deps, uint64_t database, Backpressure& backpressure,
+            FlushTriggers& triggers);
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
@@ -100,7 +95,7 @@ class Submitter {
                          const CommitTerms* terms, LockTable::Pass& pass);
   absl::Duration ExpireAfterOf(uint32_t family) const;
 
-  const SubmitterDeps deps_;
+  const DbDeps deps_;
   const uint64_t database_;
   Backpressure& backpressure_;
   FlushTriggers& triggers_;

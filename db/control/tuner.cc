@@ -74,8 +74,7 @@ bool FileHas(FileSystem& files, const std::string& path,
 
 }  // namespace
 
-Tuner::Tuner(const TunerDeps& deps, FamilyManager& family_manager,
-             Options given)
+Tuner::Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given)
     : deps_(deps), family_manager_(family_manager), given_(std::move(given)) {}
 
 absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {

@@ -38,16 +38,12 @@
 
 namespace lissom {
 
-using TunerDeps = DepsOn<part::Options, part::Directory, part::Space,
-                         part::Writes, part::State, part::Families,
-                         part::Cleaner, part::Output, part::Compactions>;
-
 class Tuner {
  public:
   using Changes = std::map<std::string, std::string>;
 
   // `given`: the options as the user has passed them.
-  Tuner(const TunerDeps& deps, FamilyManager& family_manager, Options given);
+  Tuner(const DbDeps& deps, FamilyManager& family_manager, Options given);
 
   // As in lissom/db.h.
   absl::Status SetOptions(const Family& family, const Changes& changes);
@@ -81,7 +77,7 @@ class Tuner {
   absl::Status RecordSettings();
   absl::Status WriteCopy();
 
-  const TunerDeps deps_;
+  const DbDeps deps_;
   FamilyManager& family_manager_;
   const GivenOptions given_;
   // The families whose settings differ from those in the manifest, by id.

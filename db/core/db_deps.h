@@ -1,12 +1,7 @@
-// The dependencies of the classes that make up a writable database. Each class
-// names the parts that it uses, and cannot reach the others:
-//
-//   using ExampleDeps = DepsOn<part::State, part::Writes>;
-//
-// Such a list converts to any shorter one, so DbImpl passes the same DbDeps to
-// all classes. A class calls those of its own folder and of lower ones
-// directly. It reaches higher ones only through DbOwner, which a test can
-// replace.
+// DbDeps has the parts that the classes of a writable database share. DbImpl
+// owns the parts, and gives each class a copy of this struct. A class calls
+// those of its own folder and of lower ones directly. It reaches higher ones
+// only through DbOwner, which a test can replace.
 #ifndef LISSOM_DB_CORE_DB_DEPS_H_
 #define LISSOM_DB_CORE_DB_DEPS_H_
 
@@ -84,62 +79,37 @@ class DbOwner : public WriteOwner {
   ~DbOwner() = default;
 };
 
-// clang-format off
-namespace part {
-struct Owner { DbOwner& owner; };
-struct Options { const lissom::Options& options; };
-struct Directory {
+struct DbDeps {
+  DbOwner& owner;
+  const Options& options;
   const std::string& path;
-  std::unique_ptr<FileLock>& lock;  // Close releases it.
-  const TableSource& source;  // Of the default family.
-};
-struct Executor {
-  lissom::Executor& executor;
+  std::unique_ptr<FileLock>& lock;  // Of the directory. Close releases it.
+  const TableSource& source;        // Of the default family.
+  Executor& executor;
   PoolExecutor* pool;  // `executor` if that is the default one, or null.
-};
-struct Versions { VersionSet& versions; };
-struct Memory { MemtableMemory& memory; };
-struct Metrics { MetricsRecorder& metrics; };
-struct Events { EventQueue& events; };
-struct Space { DiskSpace& space; DiskReserve& reserve; };
-struct Logs { LogSet& logs; };
-struct Writes { WritePath& writes; };
-struct Snapshots { SnapshotList& snapshots; };
-struct State {
+  VersionSet& versions;
+  MemtableMemory& memory;
+  MetricsRecorder& metrics;
+  EventQueue& events;
+  DiskSpace& space;
+  DiskReserve& reserve;
+  LogSet& logs;
+  WritePath& writes;
+  SnapshotList& snapshots;
   DbState& state;
   DbMutex& mu;  // The mutex of `state`.
+  FamilyRegistry& families;
+  LockTable& locks;
+  FileHold* hold;             // Null unless BindingOptions ask for one.
+  bool close_saves_unlogged;  // As in BindingOptions.
+  // These are constructed in this order. The constructor of one may use only
+  // those before it.
+  FileCleaner& cleaner;
+  JobOutput& output;
+  CompactionManager& compactions;
+  FlushManager& flushes;
+  MemtableSealer& sealer;
 };
-struct Families { FamilyRegistry& families; };
-struct Locks { LockTable& locks; };
-struct Binding {  // As in BindingOptions.
-  FileHold* hold = nullptr;  // Null: none was asked for.
-  bool close_saves_unlogged = true;
-};
-// These are constructed in this order. The constructor of one may use only
-// those before it.
-struct Cleaner { FileCleaner& cleaner; };
-struct Output { JobOutput& output; };
-struct Compactions { CompactionManager& compactions; };
-struct Flushes { FlushManager& flushes; };
-struct Sealer { MemtableSealer& sealer; };
-}  // namespace part
-// clang-format on
-
-template <typename... Parts>
-struct DepsOn : Parts... {
-  explicit DepsOn(Parts... parts) : Parts(parts)... {}
-  template <typename... More>
-  // NOLINTNEXTLINE(google-explicit-constructor): it only drops parts.
-  DepsOn(const DepsOn<More...>& more)
-      : Parts(static_cast<const Parts&>(more))... {}
-};
-
-using DbDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Executor,
-           part::Versions, part::Memory, part::Metrics, part::Events,
-           part::Space, part::Logs, part::Writes, part::Snapshots, part::State,
-           part::Families, part::Locks, part::Binding, part::Cleaner,
-           part::Output, part::Compactions, part::Flushes, part::Sealer>;
 
 }  // namespace lissom
 

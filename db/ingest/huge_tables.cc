@@ -17,7 +17,7 @@ namespace lissom {
 namespace {
 
 // False: there was no split to wait for, or it has not succeeded.
-bool AwaitSplits(const HugeTablesDeps& deps, Keyspace& keyspace) {
+bool AwaitSplits(const DbDeps& deps, Keyspace& keyspace) {
   // Nothing signals a change of the free space.
   constexpr absl::Duration kMaxWait = absl::Seconds(1);
   MutexLock lock(deps.mu);
@@ -50,7 +50,7 @@ bool AwaitSplits(const HugeTablesDeps& deps, Keyspace& keyspace) {
 
 // A job removes the replaced tables after its plan has ended, unless iterators
 // still use them.
-void AwaitRemovals(const HugeTablesDeps& deps) {
+void AwaitRemovals(const DbDeps& deps) {
   constexpr absl::Duration kMaxWait = absl::Seconds(10);
   MutexLock lock(deps.mu);
   deps.state.AwaitUntil(
@@ -66,7 +66,7 @@ uint64_t LargestTableOf(const Keyspace& keyspace) {
   return sizes.largest_table();
 }
 
-void WarnIfTooLarge(const HugeTablesDeps& deps, const Keyspace& keyspace) {
+void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
   const uint64_t bytes = LargestTableOf(keyspace);
   {
     MutexLock lock(deps.mu);
@@ -89,7 +89,7 @@ void WarnIfTooLarge(const HugeTablesDeps& deps, const Keyspace& keyspace) {
 
 }  // namespace
 
-void SplitHugeTables(const HugeTablesDeps& deps, Keyspace& keyspace) {
+void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace) {
   deps.space.MeasureFree();
   {
     // A trim may wait for the removal of the file's old name.

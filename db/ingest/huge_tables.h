@@ -10,13 +10,10 @@
 
 namespace lissom {
 
-using HugeTablesDeps = DepsOn<part::Options, part::Space, part::Writes,
-                              part::State, part::Compactions>;
-
 // Waits until compactions have split the huge tables as far as they can,
 // or until one fails. Logs a warning if a table is left that is larger
 // than the free space. Requires: the database's mutex is not held.
-void SplitHugeTables(const HugeTablesDeps& deps, Keyspace& keyspace);
+void SplitHugeTables(const DbDeps& deps, Keyspace& keyspace);
 
 }  // namespace lissom
 

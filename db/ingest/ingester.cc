@@ -45,7 +45,7 @@ bool CrowdsLevel0(const Keyspace& keyspace, const Version& version,
 }
 
 // The expiry of a value that is put now. 0: it has none.
-absl::StatusOr<ExpiryTime> ExpiryOfPuts(const IngesterDeps& deps,
+absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
                                         const IngestPart& part) {
   const absl::Duration after = part.family->keyspace().options().expire_after;
   if (after == absl::ZeroDuration()) return 0;
@@ -93,7 +93,7 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
 // One call of Ingest.
 class Ingestion {
  public:
-  Ingestion(const IngesterDeps& deps, Backpressure& backpressure,
+  Ingestion(const DbDeps& deps, Backpressure& backpressure,
             std::span<IngestPart> parts, const IngestOptions& options,
             const IngestRules& rules)
       : deps_(deps),
@@ -659,7 +659,7 @@ class Ingestion {
             " has expire_after: see IngestOptions::apply_expire_after"));
   }
 
-  const IngesterDeps& deps_;
+  const DbDeps& deps_;
   Backpressure& backpressure_;
   StagedTables staged_;
   const IngestOptions& options_;

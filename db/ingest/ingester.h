@@ -41,16 +41,9 @@
 
 namespace lissom {
 
-using IngesterDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Versions,
-           part::Metrics, part::Events, part::Space, part::Writes,
-           part::Snapshots, part::State, part::Families, part::Locks,
-           part::Cleaner, part::Output, part::Compactions, part::Flushes>;
-
 class Ingester {
  public:
-  Ingester(const IngesterDeps& deps, const DbCore& core,
-           Backpressure& backpressure)
+  Ingester(const DbDeps& deps, const DbCore& core, Backpressure& backpressure)
       : deps_(deps), core_(core), backpressure_(backpressure) {}
 
   // As DB::IngestExternalFiles.
@@ -60,7 +53,7 @@ class Ingester {
       const IngestRules& rules = {});
 
  private:
-  const IngesterDeps deps_;
+  const DbDeps deps_;
   const DbCore& core_;
   Backpressure& backpressure_;
 };

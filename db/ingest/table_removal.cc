@@ -64,7 +64,7 @@ std::map<uint64_t, int> Removable(
 }
 
 // Requires: this thread leads the writes, so that no ingestion has claims.
-absl::Status RemoveAsLeader(const IngesterDeps& deps, const Family& family,
+absl::Status RemoveAsLeader(const DbDeps& deps, const Family& family,
                             const std::set<uint64_t>& numbers) {
   LISSOM_RETURN_IF_ERROR(deps.writes.latched());
   if (family.leaving.load()) return DroppedFamilyError();
@@ -101,7 +101,7 @@ absl::Status RemoveAsLeader(const IngesterDeps& deps, const Family& family,
 
 }  // namespace
 
-absl::Status RemoveTablesOf(const IngesterDeps& deps, const Family& family,
+absl::Status RemoveTablesOf(const DbDeps& deps, const Family& family,
                             const std::set<uint64_t>& numbers) {
   // A listener that closed the database on this thread would wait for itself.
   QueueScope queue_scope;

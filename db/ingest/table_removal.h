@@ -18,7 +18,7 @@ namespace lissom {
 // - the family has merge operands, and any memtable or any table that stays
 //   overlaps it, because the result of an operand must never change
 //   (db/read/fold_cache.h).
-absl::Status RemoveTablesOf(const IngesterDeps& deps, const Family& family,
+absl::Status RemoveTablesOf(const DbDeps& deps, const Family& family,
                             const std::set<uint64_t>& numbers);
 
 }  // namespace lissom

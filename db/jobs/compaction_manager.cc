@@ -18,7 +18,7 @@ void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
 
 }  // namespace
 
-CompactionManager::CompactionManager(const CompactionManagerDeps& deps)
+CompactionManager::CompactionManager(const DbDeps& deps)
     : deps_(deps),
       max_parts_(deps_.options.max_subcompactions),
       agenda_(deps_.versions, deps_.families),

@@ -32,15 +32,9 @@
 
 namespace lissom {
 
-using CompactionManagerDeps =
-    DepsOn<part::Owner, part::Options, part::Executor, part::Versions,
-           part::Metrics, part::Events, part::Space, part::Writes,
-           part::Snapshots, part::State, part::Families, part::Cleaner,
-           part::Output, part::Flushes>;
-
 class CompactionManager {
  public:
-  explicit CompactionManager(const CompactionManagerDeps& deps);
+  explicit CompactionManager(const DbDeps& deps);
 
   // Between these calls a thread waits for the end of all compactions. Tables
   // of the last level that reach the age of `ttl` meanwhile are rewritten
@@ -144,7 +138,7 @@ class CompactionManager {
   // Carries out the next plan. False: there is none, or it has not succeeded.
   bool RunJob();
 
-  const CompactionManagerDeps deps_;
+  const DbDeps deps_;
   // Close runs compactions, and only small ones may continue. Relaxed.
   std::atomic<bool> ending_{false};
   // 0 if no family is urgent; otherwise each NoteShape gives it a new value.

@@ -510,7 +510,7 @@ class CompactionManager::Run {
   }
 
   CompactionManager& manager_;
-  const CompactionManagerDeps& deps_ = manager_.deps_;
+  const DbDeps& deps_ = manager_.deps_;
   const Run* const paused_;
   std::shared_ptr<Family> family_;
   MaybePlan plan_;

@@ -24,7 +24,7 @@ FileCleaner::Removal::~Removal() {
   cleaner_.deps_.state.SignalAll();
 }
 
-FileCleaner::FileCleaner(const FileCleanerDeps& deps)
+FileCleaner::FileCleaner(const DbDeps& deps)
     : deps_(deps),
       remover_({.source = deps_.source,
                 .versions = deps_.versions,

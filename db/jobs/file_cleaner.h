@@ -18,11 +18,6 @@
 
 namespace lissom {
 
-using FileCleanerDeps =
-    DepsOn<part::Owner, part::Options, part::Directory, part::Executor,
-           part::Versions, part::Events, part::Space, part::Logs, part::Writes,
-           part::State, part::Families, part::Binding, part::Compactions>;
-
 class FileCleaner {
  public:
   // While one exists, its thread may hold obsolete files that it will remove.
@@ -42,7 +37,7 @@ class FileCleaner {
     Removal* newer_ = nullptr;
   };
 
-  explicit FileCleaner(const FileCleanerDeps& deps);
+  explicit FileCleaner(const DbDeps& deps);
 
   // Throws no exception. Requires: no lock is held.
   void DeleteObsoleteFiles() LISSOM_DB_UNLOCKED;
@@ -77,7 +72,7 @@ class FileCleaner {
   bool WatchIterators();
   void TryAgainLater();
 
-  const FileCleanerDeps deps_;
+  const DbDeps deps_;
   FileRemover remover_;
   Removal* oldest_removal_ ABSL_GUARDED_BY(db_mutex) = nullptr;
   uint64_t removals_begun_ ABSL_GUARDED_BY(db_mutex) = 0;

@@ -16,7 +16,7 @@ namespace lissom {
 namespace {
 
 absl::StatusOr<FlushResult> FlushMemtables(
-    const FlushManagerDeps& deps, const Keyspace& keyspace,
+    const DbDeps& deps, const Keyspace& keyspace,
     std::vector<Ref<const Memtable>> memtables, const OutputDeps& outputs) {
   return RunFlush(
       outputs,
@@ -46,7 +46,7 @@ void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
   });
 }
 
-FlushManager::FlushManager(const FlushManagerDeps& deps)
+FlushManager::FlushManager(const DbDeps& deps)
     : deps_(deps),
       queue_(deps_.families, {.number = deps_.writes.log_number(),
                               .after = deps_.writes.last_sequence()}),

@@ -37,12 +37,6 @@
 
 namespace lissom {
 
-using FlushManagerDeps =
-    DepsOn<part::Owner, part::Options, part::Executor, part::Versions,
-           part::Metrics, part::Events, part::Space, part::Writes,
-           part::Snapshots, part::State, part::Families, part::Cleaner,
-           part::Output, part::Compactions>;
-
 // Frees the replaced Views of a family, and with them its flushed memtable. A
 // read that was suspended may still use one, so a timer tries again.
 void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
@@ -51,7 +45,7 @@ void FreeOldViews(DbState& state, const std::weak_ptr<Family>& weak,
 class FlushManager {
  public:
   // Requires: nothing was written yet.
-  explicit FlushManager(const FlushManagerDeps& deps);
+  explicit FlushManager(const DbDeps& deps);
 
   FlushQueue& queue() { return queue_; }
   // As in FlushQueue. Ends Hurry.
@@ -116,7 +110,7 @@ class FlushManager {
   // Makes the names of the tables of `edit` durable.
   absl::Status SyncNames(const VersionEdit& edit);
 
-  const FlushManagerDeps deps_;
+  const DbDeps deps_;
   std::atomic<bool> hurry_{false};  // Relaxed: it guards no data.
   FlushQueue queue_;
   const size_t max_threads_;

@@ -18,7 +18,7 @@ namespace {
 // the job is cancelled, or at the deadline.
 class LimiterWait final : public RateLimiter::Waiter {
  public:
-  LimiterWait(const JobOutputDeps& deps, const std::function<bool()>& cancelled,
+  LimiterWait(const DbDeps& deps, const std::function<bool()>& cancelled,
               absl::Duration deadline = absl::InfiniteDuration())
       : deps_(deps), cancelled_(cancelled), deadline_(deadline) {}
 
@@ -33,7 +33,7 @@ class LimiterWait final : public RateLimiter::Waiter {
   }
 
  private:
-  const JobOutputDeps& deps_;
+  const DbDeps& deps_;
   const std::function<bool()>& cancelled_;
   const absl::Duration deadline_;
 };

@@ -21,13 +21,9 @@
 
 namespace lissom {
 
-using JobOutputDeps =
-    DepsOn<part::Options, part::Directory, part::Versions, part::Metrics,
-           part::Events, part::State, part::Cleaner>;
-
 class JobOutput {
  public:
-  explicit JobOutput(const JobOutputDeps& deps) : deps_(deps) {}
+  explicit JobOutput(const DbDeps& deps) : deps_(deps) {}
 
   // What a job needs to write tables of the family of `source`.
   OutputDeps Outputs(const TableSource& source);
@@ -66,7 +62,7 @@ class JobOutput {
                                      IoContext::Priority priority,
                                      const std::function<bool()>& cancelled);
 
-  const JobOutputDeps deps_;
+  const DbDeps deps_;
   // The reads of the database up to the last PrepareForReads. Relaxed.
   std::atomic<uint64_t> reads_{0};
   // Each of these failures is reported only once.

@@ -267,7 +267,7 @@ struct RangeCompaction {
            (!begin_.has_value() && !end_.has_value());
   }
 
-  const RangeCompactionDeps& deps_;
+  const DbDeps& deps_;
   Family& family_;
   const CompactRangeOptions& options_;
   const std::optional<std::string> begin_;
@@ -278,9 +278,8 @@ struct RangeCompaction {
 }  // namespace
 
 absl::Status CompactAndErase(
-    const RangeCompactionDeps& deps, Family& family,
-    const CompactRangeOptions& options, std::optional<std::string_view> begin,
-    std::optional<std::string_view> end,
+    const DbDeps& deps, Family& family, const CompactRangeOptions& options,
+    std::optional<std::string_view> begin, std::optional<std::string_view> end,
     absl::FunctionRef<absl::Status(bool is_thorough)> flush) {
   using Key = std::optional<std::string>;
   return RangeCompaction{deps, family, options, Key(begin), Key(end)}.Run(

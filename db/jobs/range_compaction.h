@@ -26,15 +26,10 @@
 
 namespace lissom {
 
-using RangeCompactionDeps =
-    DepsOn<part::Directory, part::Versions, part::Writes, part::State,
-           part::Cleaner, part::Compactions, part::Flushes>;
-
 // `flush` flushes the family. For a thorough call it must release all WALs.
 absl::Status CompactAndErase(
-    const RangeCompactionDeps& deps, Family& family,
-    const CompactRangeOptions& options, std::optional<std::string_view> begin,
-    std::optional<std::string_view> end,
+    const DbDeps& deps, Family& family, const CompactRangeOptions& options,
+    std::optional<std::string_view> begin, std::optional<std::string_view> end,
     absl::FunctionRef<absl::Status(bool is_thorough)> flush) LISSOM_DB_UNLOCKED;
 
 }  // namespace lissom

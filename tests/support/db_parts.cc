@@ -98,12 +98,33 @@ DbParts::DbParts(const Options& given)
 }
 
 DbDeps DbParts::SharedDeps() {
-  return DbDeps({*this}, {options}, {opened.path, opened.lock, *opened.source},
-                {*executor, nullptr}, {versions},
-                {*writes->memtable()->memory()}, {metrics}, {events},
-                {space, reserve}, {logs}, {*writes}, {*snapshots},
-                {state, state.mu()}, {families}, {locks}, {}, {cleaner},
-                {output}, {compactions}, {flushes}, {sealer});
+  return {.owner = *this,
+          .options = options,
+          .path = opened.path,
+          .lock = opened.lock,
+          .source = *opened.source,
+          .executor = *executor,
+          .pool = nullptr,
+          .versions = versions,
+          .memory = *writes->memtable()->memory(),
+          .metrics = metrics,
+          .events = events,
+          .space = space,
+          .reserve = reserve,
+          .logs = logs,
+          .writes = *writes,
+          .snapshots = *snapshots,
+          .state = state,
+          .mu = state.mu(),
+          .families = families,
+          .locks = locks,
+          .hold = nullptr,
+          .close_saves_unlogged = true,
+          .cleaner = cleaner,
+          .output = output,
+          .compactions = compactions,
+          .flushes = flushes,
+          .sealer = sealer};
 }
 
 DbParts::~DbParts() { events.Close(); }
