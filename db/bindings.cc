@@ -102,8 +102,11 @@ absl::Status Ingest(DB& db, const IngestOptions& options,
                     const IngestRules& rules) {
   DbImpl* const writer = WriterOf(db);
   if (writer == nullptr) return db.IngestExternalFiles(options, files);
-  return Guarded(
-      [&] { return writer->ingester().Ingest(options, files, rules); });
+  Backpressure& backpressure = writer->submitter()->backpressure();
+  return Guarded([&] {
+    return IngestFiles(writer->deps(), *writer, backpressure, options, files,
+                       rules);
+  });
 }
 
 void ShowBatchesWithoutChanges(UpdateIterator& feed) {

@@ -104,7 +104,7 @@ class DbImpl final : public DbCore, private DbOwner {
   absl::Status Ingest(
       const IngestOptions& options,
       std::span<const std::pair<ColumnFamily, std::string>> files) override {
-    return ingester_.Ingest(options, files);
+    return IngestFiles(deps_, *this, backpressure_, options, files, {});
   }
   absl::Status SetOptions(
       const ColumnFamily& family,
@@ -127,7 +127,6 @@ class DbImpl final : public DbCore, private DbOwner {
   }
   Logger& log() override { return *parts_.options.info_log; }
   const DbDeps& deps() const { return deps_; }  // For db/bindings.h.
-  Ingester& ingester() { return ingester_; }    // For db/bindings.h.
 
  private:
   explicit DbImpl(OpenedDb parts);
@@ -226,7 +225,6 @@ class DbImpl final : public DbCore, private DbOwner {
   ErrorHandler errors_{deps_};
   FamilyManager family_manager_{deps_};
   Submitter submitter_{deps_, number(), backpressure_, triggers_};
-  Ingester ingester_{deps_, *this, backpressure_};
   Tuner tuner_{deps_, family_manager_, std::move(parts_.given)};
   MetricsReporter reporter_{deps_, backpressure_, submitter_, *batch_bytes()};
   Closer closer_{deps_, tuner_};

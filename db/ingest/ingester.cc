@@ -8,6 +8,7 @@
 #include <set>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "db/compaction/level_targets.h"
 #include "db/control/clock_jump.h"
@@ -90,7 +91,7 @@ absl::StatusOr<std::vector<IngestPart>> PartsOf(
   return parts;
 }
 
-// One call of Ingest.
+// One call of IngestFiles.
 class Ingestion {
  public:
   Ingestion(const DbDeps& deps, Backpressure& backpressure,
@@ -98,13 +99,7 @@ class Ingestion {
             const IngestRules& rules)
       : deps_(deps),
         backpressure_(backpressure),
-        staged_({.options = deps.options,
-                 .source = deps.families.default_keyspace().source(),
-                 .versions = deps.versions,
-                 .remover = deps.cleaner.remover(),
-                 .closed = [&deps] { return deps.families.closed(); },
-                 .space = deps.space},
-                parts, options.move_files),
+        staged_(deps, parts, options.move_files),
         options_(options),
         rules_(rules),
         began_after_(deps.writes.visible().load()) {
@@ -674,29 +669,28 @@ class Ingestion {
 
 }  // namespace
 
-absl::Status Ingester::Ingest(
+absl::Status IngestFiles(
+    const DbDeps& deps, const DbCore& core, Backpressure& backpressure,
     const IngestOptions& options,
     std::span<const std::pair<ColumnFamily, std::string>> files,
     const IngestRules& rules) {
-  if (deps_.families.closed()) return ClosedError();
+  if (deps.families.closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(std::vector<IngestPart> parts,
-                          PartsOf(core_, options, files));
+                          PartsOf(core, options, files));
   for (IngestPart& part : parts) part.uses_write_times = rules.uses_write_times;
-  LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
+  LISSOM_RETURN_IF_ERROR(deps.writes.latched());
   if (parts.empty()) {
-    return deps_.writes.RunIfWritable(
-        [this] { return deps_.writes.SyncLogs(); });
+    return deps.writes.RunIfWritable([&] { return deps.writes.SyncLogs(); });
   }
   // While this thread waits, the executor may call a listener on it. If that
   // closed the database, it would wait for this call. So it is postponed.
   QueueScope queue_scope;
-  queue_scope.Begin(this);
-  if (!deps_.state.BeginFileWork()) return ClosedError();
-  absl::Status status = Guarded([&] {
-    return Ingestion(deps_, backpressure_, parts, options, rules).Run();
+  queue_scope.Begin(&deps);
+  if (!deps.state.BeginFileWork()) return ClosedError();
+  const absl::Cleanup end = [&] { deps.state.EndFileWork(); };
+  return Guarded([&] {
+    return Ingestion(deps, backpressure, parts, options, rules).Run();
   });
-  deps_.state.EndFileWork();
-  return status;
 }
 
 }  // namespace lissom

@@ -1,4 +1,4 @@
-// Ingester makes tables that SstFileWriter has written part of an open
+// IngestFiles makes tables that SstFileWriter has written part of an open
 // database, all of them or none (DB::IngestExternalFiles).
 //
 //   while writes go on   link or copy the files, and check them
@@ -41,22 +41,12 @@
 
 namespace lissom {
 
-class Ingester {
- public:
-  Ingester(const DbDeps& deps, const DbCore& core, Backpressure& backpressure)
-      : deps_(deps), core_(core), backpressure_(backpressure) {}
-
-  // As DB::IngestExternalFiles.
-  absl::Status Ingest(
-      const IngestOptions& options,
-      std::span<const std::pair<ColumnFamily, std::string>> files,
-      const IngestRules& rules = {});
-
- private:
-  const DbDeps deps_;
-  const DbCore& core_;
-  Backpressure& backpressure_;
-};
+// As DB::IngestExternalFiles.
+absl::Status IngestFiles(
+    const DbDeps& deps, const DbCore& core, Backpressure& backpressure,
+    const IngestOptions& options,
+    std::span<const std::pair<ColumnFamily, std::string>> files,
+    const IngestRules& rules);
 
 }  // namespace lissom
 

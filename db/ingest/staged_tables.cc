@@ -15,6 +15,7 @@
 #include "db/filename.h"
 #include "db/ingest/external_file.h"
 #include "db/ingest/write_meter.h"
+#include "db/jobs/file_cleaner.h"
 #include "db/open/paths.h"
 #include "db/output/covers.h"
 #include "lissom/sst_file.h"
@@ -60,9 +61,9 @@ absl::Status AddCovers(const Keyspace& keyspace, TableMetadata* table) {
 
 }  // namespace
 
-StagedTables::StagedTables(StagedTablesDeps deps, std::span<IngestPart> parts,
+StagedTables::StagedTables(const DbDeps& deps, std::span<IngestPart> parts,
                            bool move)
-    : deps_(std::move(deps)),
+    : deps_(deps),
       file_system_(*deps_.source.file_system),
       parts_(parts),
       move_(move) {}
@@ -73,7 +74,7 @@ StagedTables::~StagedTables() {
 
 void StagedTables::RemoveTables(File& file) {
   for (const uint64_t number : file.numbers) {
-    deps_.remover.RemoveUnneeded(TableFileName, number);
+    deps_.cleaner.remover().RemoveUnneeded(TableFileName, number);
   }
   file.numbers.clear();
   const uint64_t unused = std::exchange(file.next_number, 0);
@@ -103,7 +104,7 @@ absl::StatusOr<uint64_t> StagedTables::Inspect() {
   uint64_t bytes = 0;
   for (IngestPart& part : parts_) {
     for (const std::string& path : part.paths) {
-      if (deps_.closed()) return ClosedError();
+      if (deps_.families.closed()) return ClosedError();
       LISSOM_ASSIGN_OR_RETURN(const Source source, InspectFile(path, part));
       bytes += source.put_bytes;
       part.has_puts |= source.put_bytes > 0;
@@ -177,7 +178,7 @@ absl::Status StagedTables::Stage(
   std::atomic<size_t> next{0};  // Relaxed: RunParts orders the results.
   const auto work = [&](size_t, const std::atomic<bool>& stop) -> absl::Status {
     const std::function<bool()> cancelled = [&] {
-      return stop.load(std::memory_order_relaxed) || deps_.closed();
+      return stop.load(std::memory_order_relaxed) || deps_.families.closed();
     };
     while (true) {
       const size_t i = next.fetch_add(1, std::memory_order_relaxed);

@@ -28,11 +28,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/core/db_deps.h"
 #include "db/family/family.h"
-#include "db/files/disk_space.h"
-#include "db/files/file_remover.h"
 #include "db/ingest/external_file.h"
-#include "db/version/version_set.h"
 #include "lissom/options.h"
 
 namespace lissom {
@@ -57,19 +55,10 @@ struct IngestPart {
   std::vector<size_t> file_of_table = {};  // Indexes into `files`.
 };
 
-struct StagedTablesDeps {  // Everything that it may touch.
-  const Options& options;
-  const TableSource& source;
-  VersionSet& versions;
-  FileRemover& remover;
-  std::function<bool()> closed;  // True: Stage ends with kCancelled.
-  DiskSpace& space;
-};
-
 class StagedTables {
  public:
-  // `parts` outlive this object.
-  StagedTables(StagedTablesDeps deps, std::span<IngestPart> parts, bool move);
+  // `deps` and `parts` outlive this object.
+  StagedTables(const DbDeps& deps, std::span<IngestPart> parts, bool move);
   ~StagedTables();
   StagedTables(const StagedTables&) = delete;
   StagedTables& operator=(const StagedTables&) = delete;
@@ -129,7 +118,7 @@ class StagedTables {
   absl::Status Copy(const std::string& from, const std::string& to,
                     const std::function<bool()>& cancelled);
 
-  const StagedTablesDeps deps_;
+  const DbDeps& deps_;
   FileSystem& file_system_;
   std::shared_ptr<FileSystem> copies_;  // Writes them, during Stage.
   const std::span<IngestPart> parts_;
