@@ -142,12 +142,12 @@ absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
 absl::Status CopyUnchecked(const RandomAccessFile& file,
                            const std::string& from, uint64_t size,
                            FileSystem& files, const std::string& to,
-                           const std::function<bool()>& cancelled) {
+                           absl::FunctionRef<absl::Status()> may_go_on) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> copy,
                           files.Create(to, kCheckpointIo));
   std::string buffer(std::min(size, kCopyStepBytes), '\0');
   while (copy->size() < size) {
-    if (cancelled()) return ClosedError();
+    LISSOM_RETURN_IF_ERROR(may_go_on());
     const uint64_t at = copy->size();
     LISSOM_ASSIGN_OR_RETURN(
         const std::string_view bytes,

@@ -41,7 +41,7 @@ absl::Status CopyChecked(const TableToCopy& from, WritableFile* copy,
 absl::Status CopyUnchecked(const RandomAccessFile& file,
                            const std::string& from, uint64_t size,
                            FileSystem& files, const std::string& to,
-                           const std::function<bool()>& cancelled);
+                           absl::FunctionRef<absl::Status()> may_go_on);
 
 // kDataLoss: the file at `path` does not have the size and the id of `data`.
 absl::Status CheckIdentity(FileSystem& files, const std::string& path,

@@ -177,14 +177,16 @@ absl::Status StagedTables::Stage(
   LISSOM_RETURN_IF_ERROR(file_system_.SyncDirectory(deps_.source.directory));
   std::atomic<size_t> next{0};  // Relaxed: RunParts orders the results.
   const auto work = [&](size_t, const std::atomic<bool>& stop) -> absl::Status {
-    const std::function<bool()> cancelled = [&] {
-      return stop.load(std::memory_order_relaxed) || deps_.families.closed();
+    const auto may_go_on = [&] {
+      return stop.load(std::memory_order_relaxed) || deps_.families.closed()
+                 ? ClosedError()
+                 : absl::OkStatus();
     };
     while (true) {
       const size_t i = next.fetch_add(1, std::memory_order_relaxed);
       if (i >= files_.size()) return absl::OkStatus();
-      if (cancelled()) return ClosedError();
-      LISSOM_RETURN_IF_ERROR(StageFile(files_[i], cancelled));
+      LISSOM_RETURN_IF_ERROR(may_go_on());
+      LISSOM_RETURN_IF_ERROR(StageFile(files_[i], may_go_on));
     }
   };
   const auto threads = static_cast<size_t>(deps_.options.max_background_jobs);
@@ -201,9 +203,8 @@ absl::Status StagedTables::Stage(
   return file_system_.SyncDirectory(deps_.source.directory);
 }
 
-absl::Status StagedTables::StageFile(File& file,
-                                     const std::function<bool()>& cancelled) {
-  const absl::Status made = MakeTables(file, cancelled);
+absl::Status StagedTables::StageFile(File& file, MayGoOn may_go_on) {
+  const absl::Status made = MakeTables(file, may_go_on);
   // That file is not ours.
   if (absl::IsAlreadyExists(made) && !file.numbers.empty()) {
     const uint64_t number = file.numbers.back();
@@ -213,9 +214,6 @@ absl::Status StagedTables::StageFile(File& file,
   }
   LISSOM_RETURN_IF_ERROR(made);
   const Keyspace& keyspace = file.part->family->keyspace();
-  const auto may_go_on = [&] {
-    return cancelled() ? ClosedError() : absl::OkStatus();
-  };
   for (const uint64_t number : file.numbers) {
     const std::string path = TableFileName(deps_.source.directory, number);
     absl::StatusOr<TableMetadata> checked =
@@ -235,8 +233,7 @@ absl::Status StagedTables::StageFile(File& file,
   return absl::OkStatus();
 }
 
-absl::Status StagedTables::MakeTables(File& file,
-                                      const std::function<bool()>& cancelled) {
+absl::Status StagedTables::MakeTables(File& file, MayGoOn may_go_on) {
   if (file.source == nullptr) {
     LISSOM_ASSIGN_OR_RETURN(const std::string to, NextPath(file));
     return WriteReplace(*file.part, to);
@@ -251,7 +248,7 @@ absl::Status StagedTables::MakeTables(File& file,
           part.family->keyspace().options().expire_after;
     }
     if (source.put_bytes != 0 && file.expiry.changes_puts()) {
-      return Rewrite(file, source.put_bytes, cancelled);
+      return Rewrite(file, source.put_bytes, may_go_on);
     }
   }
   if (move_) {
@@ -267,13 +264,13 @@ absl::Status StagedTables::MakeTables(File& file,
     LISSOM_ASSIGN_OR_RETURN(const Source source,
                             InspectFile(*file.source, part));
     if (source.put_bytes != 0) {
-      absl::Status status = Rewrite(file, source.put_bytes, cancelled);
+      absl::Status status = Rewrite(file, source.put_bytes, may_go_on);
       if (!absl::IsResourceExhausted(status)) return status;
       RemoveTables(file);  // The family may compress less than its writer.
     }
   }
   LISSOM_ASSIGN_OR_RETURN(const std::string to, NextPath(file));
-  return Copy(*file.source, to, cancelled);
+  return Copy(*file.source, to, may_go_on);
 }
 
 absl::StatusOr<uint64_t> StagedTables::NewNumber() {
@@ -311,7 +308,7 @@ absl::Status StagedTables::WriteReplace(const IngestPart& part,
 }
 
 absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
-                                   const std::function<bool()>& cancelled) {
+                                   MayGoOn may_go_on) {
   LISSOM_RETURN_IF_ERROR(CheckFits(*file.source, bytes));
   const ColumnFamilyOptions its = file.part->family->keyspace().CopyOfOptions();
   Options options;
@@ -323,9 +320,6 @@ absl::Status StagedTables::Rewrite(File& file, uint64_t bytes,
   options.filter_policy = its.filter_policy;
   options.prefix_extractor = its.prefix_extractor;
   const auto next_path = [&] { return NextPath(file); };
-  const auto may_go_on = [&] {
-    return cancelled() ? ClosedError() : absl::OkStatus();
-  };
   // With this size, a file that fills the disk does not fill level 0.
   const uint64_t piece_bytes =
       may_split_ && IsHuge(bytes) ? 2 * max_table_bytes_ : UINT64_MAX;
@@ -366,12 +360,12 @@ absl::StatusOr<bool> StagedTables::Link(const std::string& from,
 }
 
 absl::Status StagedTables::Copy(const std::string& from, const std::string& to,
-                                const std::function<bool()>& cancelled) {
+                                MayGoOn may_go_on) {
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                           file_system_.OpenForRead(from, kCheckpointIo));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
   LISSOM_RETURN_IF_ERROR(CheckFits(from, size));
-  return CopyUnchecked(*file, from, size, *copies_, to, cancelled);
+  return CopyUnchecked(*file, from, size, *copies_, to, may_go_on);
 }
 
 void StagedTables::RemoveSources() const {

@@ -18,7 +18,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -82,6 +81,8 @@ class StagedTables {
   void RemoveSources() const;
 
  private:
+  using MayGoOn = absl::FunctionRef<absl::Status()>;
+
   struct File {
     IngestPart* part = nullptr;
     const std::string* source = nullptr;  // Null: the table of `replace`.
@@ -100,8 +101,8 @@ class StagedTables {
 
   absl::StatusOr<Source> InspectFile(const std::string& path,
                                      const IngestPart& part) const;
-  absl::Status StageFile(File& file, const std::function<bool()>& cancelled);
-  absl::Status MakeTables(File& file, const std::function<bool()>& cancelled);
+  absl::Status StageFile(File& file, MayGoOn may_go_on);
+  absl::Status MakeTables(File& file, MayGoOn may_go_on);
   absl::StatusOr<uint64_t> NewNumber();  // Its mark is not durable yet.
   // Returns the path of one more table of `file`, whose mark is durable.
   absl::StatusOr<std::string> NextPath(File& file);
@@ -110,13 +111,12 @@ class StagedTables {
   void RemoveTables(File& file);
   absl::Status WriteReplace(const IngestPart& part, const std::string& to);
   // `bytes`: the size of the source.
-  absl::Status Rewrite(File& file, uint64_t bytes,
-                       const std::function<bool()>& cancelled);
+  absl::Status Rewrite(File& file, uint64_t bytes, MayGoOn may_go_on);
   absl::Status CheckFits(const std::string& from, uint64_t size) const;
   // False: this file system cannot do it, and `to` does not exist.
   absl::StatusOr<bool> Link(const std::string& from, const std::string& to);
   absl::Status Copy(const std::string& from, const std::string& to,
-                    const std::function<bool()>& cancelled);
+                    MayGoOn may_go_on);
 
   const DbDeps& deps_;
   FileSystem& file_system_;

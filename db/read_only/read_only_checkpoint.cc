@@ -76,7 +76,7 @@ absl::Status WriteMemtablesOf(const ReadOnlyCheckpointDeps& deps,
   const auto no_cache = std::make_shared<BlockCache>(0);
   for (const std::shared_ptr<const ShownTree>& tree : trees) {
     if (tree->memtables.empty()) continue;
-    if (deps.cancelled()) return ClosedError();
+    LISSOM_RETURN_IF_ERROR(deps.may_go_on());
     std::vector<Ref<const Memtable>> memtables(tree->memtables.rbegin(),
                                                tree->memtables.rend());
     if (tree->is_growing) {
@@ -124,15 +124,13 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
       .file_system = deps.state.files,
       .directory = deps.state.trees->front()->source->directory,
       .state = *deps.state.manifest,
-      .may_go_on =
-          [&] { return deps.cancelled() ? ClosedError() : absl::OkStatus(); },
+      .may_go_on = deps.may_go_on,
       .random_seed =
           Random(deps.options.random_seed + deps.state.last_sequence).Next(),
-      .add_tables =
-          [&](const std::shared_ptr<FileSystem>& files, const std::string& path,
-              ManifestState& state) {
-            return WriteMemtablesOf(deps, trees, files, path, state);
-          }};
+      .add_tables = [&](const std::shared_ptr<FileSystem>& files,
+                        const std::string& path, ManifestState& state) {
+        return WriteMemtablesOf(deps, trees, files, path, state);
+      }};
   db.state.flushed_sequence = deps.state.last_sequence;
   db.state.expired_time = deps.expired.oldest;
   db.state.expiry_jumps = deps.expired.jumps;

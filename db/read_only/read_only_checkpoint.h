@@ -28,8 +28,7 @@ struct ReadOnlyCheckpointDeps {  // Everything that it may touch.
   const FollowerState& state;
   // What reads have taken for expired must not come back in the copy.
   ExpiredTimes expired;
-  // If this returns true, the call ends with kCancelled.
-  std::function<bool()> cancelled;
+  std::function<absl::Status()> may_go_on;  // As in FrozenDb.
 };
 
 // Lends `use` the column families with these ids, or all if there are none, and

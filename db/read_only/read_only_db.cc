@@ -562,10 +562,13 @@ absl::Status ReadOnlyDb::Freeze(const std::vector<uint32_t>& families,
   for (const std::shared_ptr<Family>& family : state->families->by_id) {
     options.column_families[family->name] = family->options;
   }
+  const auto may_go_on = [this] {
+    return closed() ? ClosedError() : absl::OkStatus();
+  };
   return FreezeReadOnly({.options = options,
                          .state = *state,
                          .expired = snapshots_->eras().current().Expired(),
-                         .cancelled = [this] { return closed(); }},
+                         .may_go_on = may_go_on},
                         families, use);
 }
 

@@ -165,7 +165,7 @@ absl::Status LostDirectory::Commit(const ManifestState& state,
                             files_.OpenForRead(current, {}));
     LISSOM_RETURN_IF_ERROR(CopyUnchecked(*old, current, info.size, files_,
                                          NewPath() + "/CURRENT.old",
-                                         [] { return false; }));
+                                         absl::OkStatus));
   }
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<ManifestWriter> manifest,
@@ -217,7 +217,7 @@ absl::Status LostDirectory::Copy(const std::string& from,
   const auto copy = [&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const auto file, files_.OpenForRead(from, {}));
     LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-    return CopyUnchecked(*file, from, size, files_, temp, [] { return false; });
+    return CopyUnchecked(*file, from, size, files_, temp, absl::OkStatus);
   };
   // Leaves space for the small files that complete the repair.
   constexpr uint64_t kSlackBytes = uint64_t{1} << 20;
