@@ -555,14 +555,20 @@ class Ingestion {
     }
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
     LISSOM_RETURN_IF_ERROR(deps_.writes.LogIngestion(sequences_));
-    LISSOM_RETURN_IF_ERROR(OrLatch([&]() -> absl::Status {
+    absl::Status status = Guarded([&]() -> absl::Status {
       LISSOM_SYNC_POINT("Ingester:BeforeEdit");
-      LISSOM_RETURN_IF_ERROR(Apply(edit));
+      // Even if the edit fails, it may be durable. The VersionSet knows when
+      // its tables are obsolete.
+      if (!edit.added.empty()) staged_.Release();
+      LISSOM_RETURN_IF_ERROR(deps_.output.Apply(edit));
       LISSOM_SYNC_POINT("Ingester:BeforeViews");
       MutexLock lock(deps_.mu);
       for (const Target& target : targets_) target.keyspace->PublishView();
       return absl::OkStatus();
-    }));
+    });
+    // Only Resume or Open can settle a step that has failed in the middle.
+    if (!status.ok()) deps_.writes.Latch(status);
+    LISSOM_RETURN_IF_ERROR(status);
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
     is_visible_ = true;
@@ -596,20 +602,6 @@ class Ingestion {
       }
     }
     return edit;
-  }
-
-  absl::Status Apply(const VersionEdit& edit) {
-    // Even if the edit fails, it may be durable. The VersionSet knows when its
-    // tables are obsolete.
-    if (!edit.added.empty()) staged_.Release();
-    return deps_.output.Apply(edit);
-  }
-
-  // Only Resume or Open can settle a step that has failed in the middle.
-  absl::Status OrLatch(absl::FunctionRef<absl::Status()> step) {
-    absl::Status status = Guarded(step);
-    if (!status.ok()) deps_.writes.Latch(status);
-    return status;
   }
 
   void Report(const VersionEdit& edit) {

@@ -94,13 +94,9 @@ class ExternalFileWriter final : public SstFileWriter {
         ParseFileName(path_.substr(path_.rfind('/') + 1));
     const bool needs_mark =
         is_users && name.has_value() && name->type == FileType::kTable;
-    absl::StatusOr<std::unique_ptr<WritableFile>> file;
-    if (absl::Status marked = needs_mark ? CreateMark() : absl::OkStatus();
-        marked.ok()) {
-      file = file_system_->Create(path_, kExternalIo);
-    } else {
-      file = std::move(marked);
-    }
+    const absl::Status marked = needs_mark ? CreateMark() : absl::OkStatus();
+    absl::StatusOr<std::unique_ptr<WritableFile>> file =
+        marked.ok() ? file_system_->Create(path_, kExternalIo) : marked;
     if (IsMissingFile(file.status())) {
       return PathError(ErrorKind::kMissingFile, path_,
                        "is in a directory that does not exist");
