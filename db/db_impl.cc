@@ -420,14 +420,7 @@ absl::Status DbImpl::CatchUp() {
 
 absl::StatusOr<std::unique_ptr<UpdateIterator>> DbImpl::GetUpdatesSince(
     uint64_t sequence) {
-  return NewUpdateIterator({.owner = shared_from_this(),
-                            .reader = reader(),
-                            .source = *parts_.source,
-                            .versions = *parts_.versions,
-                            .logs = logs_,
-                            .writes = *writes_,
-                            .state = state_},
-                           sequence);
+  return NewUpdateIterator(shared_from_this(), deps_, sequence);
 }
 
 absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "db/filename.h"
+#include "db/jobs/db_state.h"
 #include "db/open/log_replay.h"
 #include "db/wal/log_reader.h"
 #include "db/write/queue_scope.h"
@@ -23,8 +24,9 @@ namespace {
 
 class UpdateFeed final : public UpdateIterator {
  public:
-  UpdateFeed(UpdateFeedDeps deps, SequenceNumber first)
-      : deps_(std::move(deps)), next_(first) {}
+  UpdateFeed(std::shared_ptr<const void> owner, const DbDeps& deps,
+             SequenceNumber first)
+      : owner_(std::move(owner)), deps_(deps), next_(first) {}
 
   // Finds the first update, so that it is known at once if it is gone.
   absl::Status Start() {
@@ -47,7 +49,7 @@ class UpdateFeed final : public UpdateIterator {
   absl::StatusOr<bool> Next(Update* update) override {
     if (mark_.inherited()) return InheritedError();
     return Guarded([&]() -> absl::StatusOr<bool> {
-      if (deps_.reader.closed()) return ClosedError();
+      if (deps_.families.closed()) return ClosedError();
       if (update == nullptr) {
         return absl::InvalidArgumentError("the update must not be null");
       }
@@ -62,7 +64,7 @@ class UpdateFeed final : public UpdateIterator {
       }
       visible_ = 0;  // The next call looks again.
       // After Close the files may be gone, so an error means nothing.
-      if (deps_.reader.closed()) return ClosedError();
+      if (deps_.families.closed()) return ClosedError();
       return found;
     });
   }
@@ -85,7 +87,7 @@ class UpdateFeed final : public UpdateIterator {
     if (const SequenceNumber last = PassRestarts(); last >= next_) {
       return GiveGap(last + 1, /*may_have_writes=*/false, update);
     }
-    while (!deps_.reader.closed()) {
+    while (!deps_.families.closed()) {
       LogRecord record;
       LISSOM_ASSIGN_OR_RETURN(const bool more, PeekTail(&record));
       if (more) {
@@ -134,7 +136,8 @@ class UpdateFeed final : public UpdateIterator {
   // The order matters: the list has all logs and restarts up to the visible
   // sequence, and a log that it lacks was flushed.
   absl::Status Look() {
-    const SequenceNumber latest = deps_.reader.LatestSequence();
+    const SequenceNumber latest =
+        deps_.families.default_keyspace().reader().LatestSequence();
     if (latest < next_) return absl::OkStatus();
     LISSOM_ASSIGN_OR_RETURN(const SequenceNumber visible,
                             MakeDurable(next_, latest));
@@ -297,7 +300,8 @@ class UpdateFeed final : public UpdateIterator {
         next_, "; see keep_wal_bytes"));
   }
 
-  const UpdateFeedDeps deps_;
+  const std::shared_ptr<const void> owner_;
+  const DbDeps& deps_;
   const OpenMark mark_;
   SequenceNumber next_;          // The first one that was not given out.
   std::optional<Update> first_;  // What Start has found.
@@ -318,15 +322,16 @@ class UpdateFeed final : public UpdateIterator {
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
-    UpdateFeedDeps deps, uint64_t sequence) {
-  if (deps.reader.closed()) return ClosedError();
-  const SequenceNumber last = deps.reader.LatestSequence();
+    std::shared_ptr<const void> owner, const DbDeps& deps, uint64_t sequence) {
+  if (deps.families.closed()) return ClosedError();
+  const SequenceNumber last =
+      deps.families.default_keyspace().reader().LatestSequence();
   if (sequence > last + 1) {
     return absl::InvalidArgumentError(
         absl::StrCat("there is no sequence number ", sequence,
                      ": the latest one is ", last));
   }
-  auto feed = std::make_unique<UpdateFeed>(std::move(deps),
+  auto feed = std::make_unique<UpdateFeed>(std::move(owner), deps,
                                            std::max<uint64_t>(sequence, 1));
   LISSOM_RETURN_IF_ERROR(feed->Start());
   return std::unique_ptr<UpdateIterator>(std::move(feed));

@@ -24,29 +24,15 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "db/files/log_set.h"
-#include "db/jobs/db_state.h"
-#include "db/read/reader.h"
-#include "db/version/version_set.h"
-#include "db/write/write_path.h"
+#include "db/core/db_deps.h"
 #include "lissom/update_iterator.h"
 
 namespace lissom {
 
-struct UpdateFeedDeps {               // Everything that a feed may touch.
-  std::shared_ptr<const void> owner;  // Keeps the others alive.
-  const Reader& reader;  // Has the visible sequence, and knows of Close.
-  const TableSource& source;
-  const VersionSet& versions;
-  LogSet& logs;
-  WritePath& writes;
-  DbState& state;
-};
-
 // DB::GetUpdatesSince. Cost: it reads the log that has `sequence` up to there,
-// from the last place where another feed has begun.
+// from the last place where another feed has begun. `owner` keeps `deps` alive.
 absl::StatusOr<std::unique_ptr<UpdateIterator>> NewUpdateIterator(
-    UpdateFeedDeps deps, uint64_t sequence);
+    std::shared_ptr<const void> owner, const DbDeps& deps, uint64_t sequence);
 
 // Makes a feed of NewUpdateIterator also return the batches without changes
 // that follow its first update, because they may have log data. Such a batch
