@@ -170,15 +170,14 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
       has_machine_files_(given.file_system == nullptr),
       source_(follower->default_source()),
       metrics_(options.statistics_level, *options.clock),
-      log_(options.info_log),
       snapshots_(std::make_shared<SnapshotList>(
           visible_, OpenMark::Users::kChildrenToo, options.clock)),
       follower_(std::move(follower)) {
   Ref<FollowerState> first = follower_->Show();
   const ShownTree& tree = *first->TreeOf(0);
-  LogQuietly(*log_, LogLevel::kInfo, "opened read-only ", source_->directory,
-             ": ", tree.version->TableCount(), " tables, last sequence number ",
-             first->last_sequence);
+  LogQuietly(*options.info_log, LogLevel::kInfo, "opened read-only ",
+             source_->directory, ": ", tree.version->TableCount(),
+             " tables, last sequence number ", first->last_sequence);
   own_reader_ = NewReader(tree, options);
   reader_ = own_reader_.get();
   default_family()->Borrow(reader_);
@@ -205,7 +204,7 @@ std::unique_ptr<Reader> ReadOnlyDb::NewReader(
       ReaderDeps{.source = tree.source,
                  .visible = visible_,
                  .snapshots = snapshots_,
-                 .log = log_,
+                 .log = options_.info_log,
                  .clock = options_.clock,
                  .delete_obsolete_files = {},
                  .metrics = metrics_,

@@ -123,7 +123,7 @@ class ReadOnlyDb final : public DbCore {
   const std::shared_ptr<FileSystem>& file_system() const override {
     return options_.file_system;
   }
-  Logger& log() override { return *log_; }
+  Logger& log() override { return *options_.info_log; }
 
  private:
   absl::Status Refusal() const;
@@ -153,7 +153,6 @@ class ReadOnlyDb final : public DbCore {
   std::atomic<bool> has_machine_files_;
   const std::shared_ptr<const TableSource> source_;  // Of the default family.
   MetricsRecorder metrics_;
-  const std::shared_ptr<Logger> log_;
   // For LatestSequence. Stored with release after its state was published.
   std::atomic<SequenceNumber> visible_{0};
   const std::shared_ptr<SnapshotList> snapshots_;

@@ -10,18 +10,19 @@
 
 namespace lissom {
 
+struct TableKeeper::File {
+  const ReadOnlyTree* tree;
+  const TableFile* table;  // Null: it is `blob`.
+  const BlobFile* blob;
+  std::shared_ptr<const KeptVersion::Pin>* pin;
+};
+
 TableKeeper::TableKeeper(size_t max_tables, const OpenTableLimits& limits)
     : max_tables_(static_cast<size_t>(
           std::min<uint64_t>(max_tables, limits.tables - limits.tables / 4))) {}
 
 absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees,
                                size_t threads) const {
-  struct File {
-    const ReadOnlyTree* tree;
-    const TableFile* table;  // Null: it is `blob`.
-    const BlobFile* blob;
-    std::shared_ptr<const KeptVersion::Pin>* pin;
-  };
   std::vector<KeptVersion> kept(trees.size());
   std::vector<File> files;
   for (int level = 0; level < Version::kLevels; ++level) {
@@ -43,21 +44,7 @@ absl::Status TableKeeper::Keep(std::span<ReadOnlyTree* const> trees,
         threads, trees[i]->source->open_tables->MaxBytes() >> 20);
   }
   std::atomic<bool> may_open = true;
-  const auto keep = [&](size_t n) -> absl::Status {
-    const File& file = files[n];
-    const bool is_table = file.table != nullptr;
-    const auto open = [&] {
-      return is_table ? file.table->PinWithDescriptor() : file.blob->Pin();
-    };
-    LISSOM_ASSIGN_OR_RETURN(
-        *file.pin,
-        PinOf(*file.tree,
-              is_table ? DataFileOf(file.table->meta())
-                       : DataFileOf(file.blob->info()),
-              is_table ? static_cast<const void*>(file.table) : file.blob, open,
-              &may_open));
-    return absl::OkStatus();
-  };
+  const auto keep = [&](size_t n) { return KeepFile(files[n], may_open); };
   LISSOM_RETURN_IF_ERROR(CallOverlapped(files.size(), threads, keep));
   for (size_t i = 0; i < trees.size(); ++i) {
     ReadOnlyTree& tree = *trees[i];
@@ -83,31 +70,38 @@ std::shared_ptr<const void> TableKeeper::TakeTicket(
   return has_room ? ticket_ : nullptr;
 }
 
-absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> TableKeeper::PinOf(
-    const ReadOnlyTree& tree, const DataFile& file, const void* owner,
-    absl::FunctionRef<absl::StatusOr<TablePin>()> open,
-    std::atomic<bool>* may_open) const {
-  const uint64_t number = file.number;
-  const bool is_new = tree.kept == nullptr || !tree.kept->pins.contains(number);
-  std::shared_ptr<const KeptVersion::Pin> pin;
-  if (!is_new) pin = tree.kept->pins.at(number);
-  if (pin != nullptr && pin->owner == owner) return pin;
-  pin = nullptr;
-  const TableSource& source = *tree.source;
-  if (auto ticket = *may_open ? TakeTicket(*source.open_tables) : nullptr) {
-    absl::StatusOr<TablePin> opened = open();
-    if (absl::IsUnavailable(opened.status())) return opened.status();
-    if (absl::IsResourceExhausted(opened.status())) *may_open = false;
-    // Other errors of a table are returned by the reads that need it.
-    if (!opened.ok()) return pin;
-    return std::make_shared<const KeptVersion::Pin>(
-        KeptVersion::Pin{*std::move(opened), std::move(ticket), owner});
+absl::Status TableKeeper::KeepFile(const File& file,
+                                   std::atomic<bool>& may_open) const {
+  const ReadOnlyTree& tree = *file.tree;
+  const bool is_table = file.table != nullptr;
+  const DataFile data =
+      is_table ? DataFileOf(file.table->meta()) : DataFileOf(file.blob->info());
+  const void* const owner =
+      is_table ? static_cast<const void*>(file.table) : file.blob;
+  const bool is_new =
+      tree.kept == nullptr || !tree.kept->pins.contains(data.number);
+  const auto old = is_new ? nullptr : tree.kept->pins.at(data.number);
+  if (old != nullptr && old->owner == owner) {
+    *file.pin = old;
+    return absl::OkStatus();
   }
-  if (!is_new) return pin;
-  const std::string path = file.PathIn(source.directory);
+  const TableSource& source = *tree.source;
+  if (auto ticket = may_open ? TakeTicket(*source.open_tables) : nullptr) {
+    absl::StatusOr<TablePin> opened =
+        is_table ? file.table->PinWithDescriptor() : file.blob->Pin();
+    if (absl::IsUnavailable(opened.status())) return opened.status();
+    if (absl::IsResourceExhausted(opened.status())) may_open = false;
+    // Other errors of a table are returned by the reads that need it.
+    if (!opened.ok()) return absl::OkStatus();
+    *file.pin = std::make_shared<const KeptVersion::Pin>(
+        KeptVersion::Pin{*std::move(opened), std::move(ticket), owner});
+    return absl::OkStatus();
+  }
+  if (!is_new) return absl::OkStatus();
+  const std::string path = data.PathIn(source.directory);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           source.file_system->GetFileInfo(path));
-  if (info.type == FileInfo::Type::kFile) return pin;
+  if (info.type == FileInfo::Type::kFile) return absl::OkStatus();
   return GoneFileError(path);
 }
 

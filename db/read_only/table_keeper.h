@@ -63,10 +63,10 @@ class TableKeeper {
   absl::Status Keep(std::span<ReadOnlyTree* const> trees, size_t threads) const;
 
  private:
-  absl::StatusOr<std::shared_ptr<const KeptVersion::Pin>> PinOf(
-      const ReadOnlyTree& tree, const DataFile& file, const void* owner,
-      absl::FunctionRef<absl::StatusOr<TablePin>()> open,
-      std::atomic<bool>* may_open) const;
+  struct File;
+
+  // Sets the pin of the file, unless the file is not to be kept open.
+  absl::Status KeepFile(const File& file, std::atomic<bool>& may_open) const;
   // Returns a copy of ticket_, or null if no further file may be kept open.
   std::shared_ptr<const void> TakeTicket(const OpenTables& tables) const;
 
