@@ -6,6 +6,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "db/backup/backup_file.h"
 #include "db/core/db_metrics.h"
 #include "db/jobs/range_compaction.h"
 #include "db/metrics/properties.h"
@@ -234,9 +235,7 @@ absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
                                                 std::string_view name) {
   if (name == "lissom.database-id") {  // It is no function of the metrics.
     if (closed()) return ClosedError();
-    const FileId id = parts_.versions->PinState().state.database_id;
-    return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
-                        absl::Hex(id.low, absl::kZeroPad16));
+    return DigitsOfId(parts_.versions->PinState().state.database_id);
   }
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();

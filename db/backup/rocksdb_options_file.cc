@@ -13,14 +13,12 @@ absl::StatusOr<std::optional<std::string>> ReadRocksDbOptions(
   constexpr uint64_t kMaxBytes = uint64_t{256} << 20;
   const std::string path = directory + kRocksDbOptionsName;
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
-  std::optional<std::string> bytes;
-  if (info.type == FileInfo::Type::kAbsent) return bytes;
-  bytes.emplace();
-  if (info.type != FileInfo::Type::kFile || info.size > kMaxBytes) return bytes;
+  if (info.type == FileInfo::Type::kAbsent) return std::nullopt;
+  if (info.type != FileInfo::Type::kFile || info.size > kMaxBytes)
+    return std::string();
   absl::StatusOr<std::string> read = ReadWholeFile(files, path);
-  if (absl::IsDataLoss(read.status())) return bytes;
-  LISSOM_ASSIGN_OR_RETURN(bytes, std::move(read));
-  return bytes;
+  if (absl::IsDataLoss(read.status())) return std::string();
+  return read;
 }
 
 absl::Status WriteRocksDbOptions(FileSystem& files,

@@ -198,13 +198,7 @@ absl::Status WriteSavedText(FileSystem& files, const std::string& directory,
                             std::string_view text) {
   const std::string temp = OptionsTempFileName(directory);
   absl::Status status = Guarded([&]() -> absl::Status {
-    const std::string all = OptionsFileBytes(text);
-    const std::string_view bytes = all;
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<WritableFile> file,
-                            files.Create(temp, {}));
-    LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, {}));
-    LISSOM_RETURN_IF_ERROR(file->Sync({}));
-    LISSOM_RETURN_IF_ERROR(file->Close());
+    LISSOM_RETURN_IF_ERROR(WriteWholeFile(files, temp, OptionsFileBytes(text)));
     return files.RenameFile(temp, OptionsFileName(directory), {});
   });
   // If this fails, too, the next attempt or the next Open removes the file.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <concepts>
+#include <iterator>
 #include <span>
 #include <utility>
 
@@ -323,9 +324,7 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"info_log"},
       {"listeners"},
       {"resources"}};
-  for (const OptionField& field : FieldsOfFamily(options)) {
-    fields.push_back(field);
-  }
+  std::ranges::copy(FieldsOfFamily(options), std::back_inserter(fields));
   return fields;
 }
 

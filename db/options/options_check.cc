@@ -195,9 +195,8 @@ absl::Status Options::Validate() const {
              "must not be negative");
   faults.Add(Within<int>(static_cast<int>(wal_recovery_mode), 0, 2),
              "wal_recovery_mode", "is not a valid mode");
-  faults.Add(
-      std::find(listeners.begin(), listeners.end(), nullptr) == listeners.end(),
-      "listeners", "must not be null");
+  faults.Add(std::count(listeners.begin(), listeners.end(), nullptr) == 0,
+             "listeners", "must not be null");
   faults.Add(Within<int>(static_cast<int>(statistics_level), 0, 2),
              "statistics_level", "is not a valid level");
   faults.Add(comparator != nullptr, "comparator", "must not be null");

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/backup/backup_file.h"
 #include "db/core/db_metrics.h"
 #include "db/metrics/properties.h"
 #include "db/open/beside_writer.h"
@@ -450,9 +451,7 @@ absl::StatusOr<std::string> ReadOnlyDb::GetProperty(const Family* family,
   const Ref<const FollowerState> state = State();
   if (name == "lissom.database-id") {  // As in DbImpl.
     if (closed()) return ClosedError();
-    const FileId& id = state->manifest->database_id;
-    return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
-                        absl::Hex(id.low, absl::kZeroPad16));
+    return DigitsOfId(state->manifest->database_id);
   }
   const ShownTree* const tree =
       state->TreeOf(family == nullptr ? 0 : family->id);
