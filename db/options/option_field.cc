@@ -5,6 +5,7 @@
 #include <concepts>
 #include <iterator>
 #include <span>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -22,25 +23,21 @@
 namespace lissom {
 namespace {
 
-// The values of the enums, in their order.
-using Words = std::span<const std::string_view>;
-constexpr std::array<std::string_view, 3> kRecoveryModes = {
-    "point_in_time", "torn_tail_only", "absolute"};
-constexpr std::array<std::string_view, 3> kStatisticsLevels = {"off", "sampled",
-                                                               "all"};
-constexpr std::array<std::string_view, 2> kMemtableReps = {"tree", "skip_list"};
-constexpr std::array<std::string_view, 3> kLogLevels = {"info", "warning",
-                                                        "error"};
+// The values of each enum, in their order.
+using Words = std::vector<std::string_view>;
+Words WordsOf(WalRecoveryMode) {
+  return {"point_in_time", "torn_tail_only", "absolute"};
+}
+Words WordsOf(StatisticsLevel) { return {"off", "sampled", "all"}; }
+Words WordsOf(MemtableRep) { return {"tree", "skip_list"}; }
+Words WordsOf(LogLevel) { return {"info", "warning", "error"}; }
+
+template <typename T>
+concept HasWords = std::is_enum_v<T>;
 
 // Writes a field as text.
 struct FieldPrinter {
   using Text = std::string;
-
-  template <typename Enum>
-  static Text Word(Words words, Enum value) {
-    const auto index = static_cast<size_t>(value);
-    return index < words.size() ? Text(words[index]) : absl::StrCat(index);
-  }
 
   Text operator()(std::monostate) const { return ""; }
   Text operator()(const bool* v) const { return *v ? "true" : "false"; }
@@ -60,15 +57,11 @@ struct FieldPrinter {
   Text operator()(const absl::Duration* v) const {
     return absl::FormatDuration(*v);
   }
-  Text operator()(const WalRecoveryMode* v) const {
-    return Word(kRecoveryModes, *v);
-  }
-  Text operator()(const StatisticsLevel* v) const {
-    return Word(kStatisticsLevels, *v);
-  }
-  Text operator()(const LogLevel* v) const { return Word(kLogLevels, *v); }
-  Text operator()(const MemtableRep* v) const {
-    return Word(kMemtableReps, *v);
+  template <HasWords Enum>
+  Text operator()(const Enum* v) const {
+    const Words words = WordsOf(*v);
+    const auto index = static_cast<size_t>(*v);
+    return index < words.size() ? Text(words[index]) : absl::StrCat(index);
   }
   Text operator()(const std::vector<Compression>* v) const {
     return CompressionValueText(*v);
@@ -89,10 +82,10 @@ struct FieldPrinter {
   }
 };
 
-// Sets a field from `text`. Each function returns null, or what the text should
-// have been.
+// Sets a field from `text`. Each function returns nullopt, or what the text
+// should have been.
 struct FieldParser {
-  using Wanted = const char*;
+  using Wanted = std::optional<std::string>;
 
   std::string_view text;
   const OptionObjects& objects;
@@ -110,17 +103,11 @@ struct FieldParser {
     return WithoutBlanks(text.substr(colon + 1));
   }
   template <typename Value>
-  static Wanted Take(std::optional<Value> parsed, Value* v, Wanted wanted) {
+  static Wanted Take(std::optional<Value> parsed, Value* v,
+                     const char* wanted) {
     if (!parsed.has_value()) return wanted;
     *v = *std::move(parsed);
-    return nullptr;
-  }
-  template <typename Enum>
-  Wanted Word(Words words, Enum* v, Wanted wanted) const {
-    for (size_t i = 0; i < words.size(); ++i) {
-      if (Is(words[i])) return Take<Enum>(static_cast<Enum>(i), v, wanted);
-    }
-    return wanted;
+    return std::nullopt;
   }
   // Takes the first of `known` that has the name in the text.
   template <typename Named>
@@ -130,7 +117,7 @@ struct FieldParser {
     for (const std::shared_ptr<const Named>& object : known) {
       if (object == nullptr || name != object->Name()) continue;
       *v = object;
-      return nullptr;
+      return std::nullopt;
     }
     return "the name of a built-in object, or of the object in the base "
            "options";
@@ -145,13 +132,13 @@ struct FieldParser {
       return "true or false";
     }
     *v = value;
-    return nullptr;
+    return std::nullopt;
   }
   Wanted operator()(int* v) const {
     int value = 0;
     if (!absl::SimpleAtoi(ToAbsl(text), &value)) return "a whole number";
     *v = value;
-    return nullptr;
+    return std::nullopt;
   }
   template <std::unsigned_integral Size>
   Wanted operator()(Size* v) const {
@@ -167,27 +154,26 @@ struct FieldParser {
   Wanted operator()(std::optional<Value>* v) const {
     if (Is("auto")) {
       v->reset();
-      return nullptr;
+      return std::nullopt;
     }
     Value value = 0;
-    const Wanted wanted = (*this)(&value);
-    if (wanted == nullptr) *v = value;
+    Wanted wanted = (*this)(&value);
+    if (!wanted.has_value()) *v = value;
     return wanted;
   }
   Wanted operator()(absl::Duration* v) const {
     return Take(ParseDurationValue(text), v, "a time such as 90s or 24h");
   }
-  Wanted operator()(WalRecoveryMode* v) const {
-    return Word(kRecoveryModes, v, "point_in_time, torn_tail_only or absolute");
-  }
-  Wanted operator()(StatisticsLevel* v) const {
-    return Word(kStatisticsLevels, v, "off, sampled or all");
-  }
-  Wanted operator()(LogLevel* v) const {
-    return Word(kLogLevels, v, "info, warning or error");
-  }
-  Wanted operator()(MemtableRep* v) const {
-    return Word(kMemtableReps, v, "tree or skip_list");
+  template <HasWords Enum>
+  Wanted operator()(Enum* v) const {
+    const Words words = WordsOf(*v);
+    std::string list;
+    for (size_t i = 0; i < words.size(); ++i) {
+      if (Is(words[i])) return Take<Enum>(static_cast<Enum>(i), v, "");
+      if (i != 0) list += i + 1 < words.size() ? ", " : " or ";
+      list += words[i];
+    }
+    return list;
   }
   Wanted operator()(std::vector<Compression>* v) const {
     return Take(ParseCompressionValue(text), v,
@@ -198,14 +184,14 @@ struct FieldParser {
     const std::optional<double> bits = ParseNumberValue(After("bloom"));
     if (!bits.has_value() && !Is("none")) return "none or bloom:BITS";
     *v = bits.has_value() ? FilterPolicy::Bloom(*bits) : FilterPolicy::None();
-    return nullptr;
+    return std::nullopt;
   }
   Wanted operator()(PrefixExtractor* v) const {
     const std::optional<uint64_t> length = ParseSizeValue(After("fixed"));
     if (!length.has_value() && !Is("none")) return "none or fixed:LENGTH";
     *v = length.has_value() ? PrefixExtractor::FixedLength(*length)
                             : PrefixExtractor::None();
-    return nullptr;
+    return std::nullopt;
   }
   Wanted operator()(std::shared_ptr<const Comparator>* v) const {
     const std::array known = {objects.family.comparator,
@@ -216,7 +202,7 @@ struct FieldParser {
   Wanted operator()(std::shared_ptr<const MergeOperator>* v) const {
     if (Is("none")) {
       v->reset();
-      return nullptr;
+      return std::nullopt;
     }
     const std::array known = {
         objects.family.merge_operator, objects.database.merge_operator,
@@ -229,7 +215,7 @@ struct FieldParser {
       return "none, or custom if the base options have one in the same place";
     }
     *v = Is("none") ? nullptr : factory;
-    return nullptr;
+    return std::nullopt;
   }
 };
 
@@ -244,11 +230,11 @@ std::string OptionField::Text() const {
 
 absl::Status OptionField::Set(std::string_view text,
                               const OptionObjects& objects) const {
-  const char* const wanted =
+  const FieldParser::Wanted wanted =
       std::visit(FieldParser{WithoutBlanks(text), objects}, address);
-  if (wanted == nullptr) return absl::OkStatus();
+  if (!wanted.has_value()) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      ToAbsl(name), " takes ", wanted, ", not '", Escape(text), "'"));
+      ToAbsl(name), " takes ", *wanted, ", not '", Escape(text), "'"));
 }
 
 std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
