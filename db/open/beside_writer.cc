@@ -66,20 +66,18 @@ absl::Status RetryBesideWriter(absl::FunctionRef<absl::Status()> attempt) {
   }
 }
 
-absl::StatusOr<FrozenLogs> FreezeNeededLogs(BesideWriterFiles& files,
-                                            const std::string& directory,
-                                            const ManifestState& manifest) {
-  FrozenLogs logs;
-  LISSOM_ASSIGN_OR_RETURN(logs.numbers,
+absl::StatusOr<std::vector<uint64_t>> FreezeNeededLogs(
+    BesideWriterFiles& files, const std::string& directory,
+    const ManifestState& manifest, std::map<uint64_t, uint64_t>& bytes) {
+  LISSOM_ASSIGN_OR_RETURN(std::vector<uint64_t> logs,
                           ListNeededLogs(files, directory, manifest));
-  std::erase_if(logs.numbers, [&](uint64_t number) {
+  std::erase_if(logs, [&](uint64_t number) {
     return AwaitsItsMode(files, directory, manifest, number);
   });
-  logs.bytes.resize(logs.numbers.size());
-  for (size_t i = logs.numbers.size(); i-- > 0;) {
-    LISSOM_ASSIGN_OR_RETURN(
-        logs.bytes[i], files.Freeze(WalFileName(directory, logs.numbers[i]),
-                                    {.kind = IoContext::Kind::kWal}));
+  for (size_t i = logs.size(); i-- > 0;) {
+    LISSOM_ASSIGN_OR_RETURN(bytes[logs[i]],
+                            files.Freeze(WalFileName(directory, logs[i]),
+                                         {.kind = IoContext::Kind::kWal}));
     LISSOM_SYNC_POINT("ReadOnly:LogFrozen");
   }
   return logs;
@@ -104,18 +102,18 @@ absl::StatusOr<std::vector<std::string>> VerifyLogs(
     BesideWriterFiles frozen(files);
     LISSOM_ASSIGN_OR_RETURN(const ManifestState manifest,
                             ReadManifest(frozen, directory));
-    LISSOM_ASSIGN_OR_RETURN(const FrozenLogs logs,
-                            FreezeNeededLogs(frozen, directory, manifest));
+    std::map<uint64_t, uint64_t> bytes;
+    LISSOM_ASSIGN_OR_RETURN(
+        const auto logs, FreezeNeededLogs(frozen, directory, manifest, bytes));
     const auto pass = [](std::string_view, SequenceNumber) {
       return absl::OkStatus();
     };
-    LISSOM_ASSIGN_OR_RETURN(
-        const LogReplayResult replay,
-        WithRepairAdvice(ReplayLogs({.file_system = frozen,
-                                     .directory = directory,
-                                     .manifest = manifest,
-                                     .present = logs.numbers},
-                                    pass)));
+    LISSOM_ASSIGN_OR_RETURN(const LogReplayResult replay,
+                            WithRepairAdvice(ReplayLogs({.file_system = frozen,
+                                                         .directory = directory,
+                                                         .manifest = manifest,
+                                                         .present = logs},
+                                                        pass)));
     warnings = WarningsOfEnds(manifest, replay, directory);
     if (replay.records_left_out == 0) return absl::OkStatus();
     return absl::DataLossError(DescribeTornTail(replay) +

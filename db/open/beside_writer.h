@@ -4,6 +4,7 @@
 #define LISSOM_DB_OPEN_BESIDE_WRITER_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -29,15 +30,12 @@ absl::Status CheckHasDatabase(FileSystem& files, const std::string& directory);
 // which file or offset they are about.
 absl::Status RetryBesideWriter(absl::FunctionRef<absl::Status()> attempt);
 
-struct FrozenLogs {
-  std::vector<uint64_t> numbers;  // Sorted.
-  std::vector<uint64_t> bytes;    // Of each, without preallocated zeros.
-};
 // Freezes the WALs that a recovery from `manifest` would read, so that
-// ReplayLogs can read them through `files`.
-absl::StatusOr<FrozenLogs> FreezeNeededLogs(BesideWriterFiles& files,
-                                            const std::string& directory,
-                                            const ManifestState& manifest);
+// ReplayLogs can read them through `files`. Returns their numbers, ascending.
+// Stores the size of each without preallocated zeros in `bytes`, by number.
+absl::StatusOr<std::vector<uint64_t>> FreezeNeededLogs(
+    BesideWriterFiles& files, const std::string& directory,
+    const ManifestState& manifest, std::map<uint64_t, uint64_t>& bytes);
 
 // ReadManifest with RetryBesideWriter.
 absl::StatusOr<ManifestState> LoadManifest(

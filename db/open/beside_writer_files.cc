@@ -11,24 +11,6 @@
 #include "util/status_macros.h"
 
 namespace lissom {
-namespace {
-
-constexpr std::string_view kWhy = "the database was opened read-only";
-
-// Reads the whole range. kDataLoss: the file ends before the end of the range.
-absl::Status ReadFully(const RandomAccessFile& file, uint64_t offset,
-                       size_t size, char* to, const std::string& path,
-                       const IoContext& context) {
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
-                          file.Read(offset, size, to, context));
-  if (got.size() != size) {
-    return CorruptionError(path, offset + got.size(), "the file was truncated");
-  }
-  if (got.data() != to) std::memcpy(to, got.data(), size);
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 class BesideWriterFiles::FrozenFile final : public RandomAccessFile {
  public:
@@ -70,8 +52,13 @@ class BesideWriterFiles::FrozenFile final : public RandomAccessFile {
         offset < written_
             ? static_cast<size_t>(std::min<uint64_t>(size, written_ - offset))
             : size_t{0};
-    LISSOM_RETURN_IF_ERROR(
-        ReadFully(*file_, offset, written, scratch, path_, context));
+    LISSOM_ASSIGN_OR_RETURN(const std::string_view got,
+                            file_->Read(offset, written, scratch, context));
+    if (got.size() != written) {
+      return CorruptionError(path_, offset + got.size(),
+                             "the file was truncated");
+    }
+    if (got.data() != scratch) std::memcpy(scratch, got.data(), written);
     std::memset(scratch + written, 0, size - written);
     return std::string_view(scratch, size);
   }
@@ -109,8 +96,8 @@ class BesideWriterFiles::SharedHandle final : public RandomAccessFile {
 };
 
 BesideWriterFiles::BesideWriterFiles(std::shared_ptr<FileSystem> base)
-    : ReadOnlyFileSystem(std::move(base), kWhy) {}
-BesideWriterFiles::~BesideWriterFiles() = default;
+    : ReadOnlyFileSystem(std::move(base), "the database was opened read-only") {
+}
 
 absl::StatusOr<uint64_t> BesideWriterFiles::Freeze(const std::string& path,
                                                    const IoContext& context) {

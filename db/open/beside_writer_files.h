@@ -34,7 +34,6 @@ namespace lissom {
 class BesideWriterFiles final : public ReadOnlyFileSystem {
  public:
   explicit BesideWriterFiles(std::shared_ptr<FileSystem> base);
-  ~BesideWriterFiles() override;
 
   // Freezes the file: later calls of OpenForRead show it as it is now. Returns
   // how many of its bytes are written; the rest is preallocated zeros.

@@ -89,7 +89,7 @@ class Opener {
     // No setting concerns the memory or the threads, which exist by now.
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(manifest_, ReadManifest(files(), path_));
-      LISSOM_RETURN_IF_ERROR(settings_.Read(*manifest_, given_));
+      LISSOM_RETURN_IF_ERROR(settings_.Read(*manifest_));
     }
     NormalizeExpiry(options_);
     OpenTableLimits limits = TableLimits(options_);
@@ -262,7 +262,7 @@ class Opener {
     RecoveredState state;
     if (exists_) {
       LISSOM_ASSIGN_OR_RETURN(state, RecoverState());
-      LISSOM_RETURN_IF_ERROR(settings_.Check(given_, state));
+      LISSOM_RETURN_IF_ERROR(settings_.Check(state));
     } else {
       state.files = found_;
       LISSOM_RETURN_IF_ERROR(ClearUnfinishedCreation(files(), path_, state));
@@ -318,7 +318,7 @@ class Opener {
         },
         .order_of =
             [this](const VersionEdit::Family& family) {
-              return settings_.AddFamily(given_, family);
+              return settings_.AddFamily(family);
             },
         .families_bytes = CurrentMemtableShare(options_),
         .threads = ThreadsForOpen(given_)};
@@ -518,7 +518,8 @@ class Opener {
   FoundFiles found_;  // Only if no database exists yet.
   // For the first recovery. A failed attempt may replace the manifest.
   std::optional<ManifestState> manifest_;
-  SettingsAtOpen settings_{options_, path_, binding_.checks_saved_settings};
+  SettingsAtOpen settings_{options_, given_, path_,
+                           binding_.checks_saved_settings};
   std::unique_ptr<FileLock> lock_;
   std::shared_ptr<DiskReserve> reserve_;
   std::shared_ptr<const TableSource> source_;

@@ -18,8 +18,7 @@
 
 namespace lissom {
 
-absl::Status SettingsAtOpen::Read(const ManifestState& manifest,
-                                  Options& given) {
+absl::Status SettingsAtOpen::Read(const ManifestState& manifest) {
   absl::StatusOr<SavedOptions> saved =
       ReadSavedOptions(*options_.file_system, directory_, manifest);
   unread_ = saved.status();
@@ -34,27 +33,26 @@ absl::Status SettingsAtOpen::Read(const ManifestState& manifest,
     return checks_ && !absl::IsDataLoss(unread_) ? unread_ : absl::OkStatus();
   }
   LISSOM_RETURN_IF_ERROR(unread_);
-  absl::Status status = saved_.ApplyTo(given);
-  if (status.ok()) status = given.Validate();
+  absl::Status status = saved_.ApplyTo(given_);
+  if (status.ok()) status = given_.Validate();
   if (status.ok()) return saved_.ApplyTo(options_);
   return absl::InvalidArgumentError(
       absl::StrCat(directory_, ": with its saved options: ", status.message()));
 }
 
 absl::StatusOr<KeyOrder> SettingsAtOpen::AddFamily(
-    const Options& given, const VersionEdit::Family& family) {
+    const VersionEdit::Family& family) {
   ColumnFamilyOptions& its = options_.column_families[family.name];
-  if (!given.column_families.contains(family.name)) {
-    LISSOM_ASSIGN_OR_RETURN(its, saved_.OfUnlisted(given, family));
+  if (!given_.column_families.contains(family.name)) {
+    LISSOM_ASSIGN_OR_RETURN(its, saved_.OfUnlisted(given_, family));
   }
   NormalizeExpiry(its);
   LISSOM_RETURN_IF_ERROR(
       CheckMergeOperator(family, its.merge_operator.get(), directory_));
-  return OrderOfSavedFamily(given, directory_, family);
+  return OrderOfSavedFamily(given_, directory_, family);
 }
 
-absl::Status SettingsAtOpen::Check(const Options& given,
-                                   const RecoveredState& state) const {
+absl::Status SettingsAtOpen::Check(const RecoveredState& state) const {
   std::set<uint32_t> expiring;
   for (const VersionEdit::NewTable& entry : state.manifest.tables) {
     if (entry.table.first_expiry != 0) expiring.insert(entry.table.family);
@@ -79,21 +77,20 @@ absl::Status SettingsAtOpen::Check(const Options& given,
                        "merge operator"));
     }
     if (!checks_) continue;
-    LISSOM_RETURN_IF_ERROR(CheckKeepsFilter(given, name));
+    LISSOM_RETURN_IF_ERROR(CheckKeepsFilter(name));
     // A family with operands has no expiry, even if an outdated file says so.
     if (merged.contains(id)) continue;
-    LISSOM_RETURN_IF_ERROR(CheckKeepsExpiry(given, name, expires));
+    LISSOM_RETURN_IF_ERROR(CheckKeepsExpiry(name, expires));
   }
   return absl::OkStatus();
 }
 
 // Nothing else would tell a program that it has left out a filter. The manifest
 // does so for comparators and merge operators.
-absl::Status SettingsAtOpen::CheckKeepsFilter(const Options& given,
-                                              const std::string& name) const {
+absl::Status SettingsAtOpen::CheckKeepsFilter(const std::string& name) const {
   const bool is_listed =
-      name == kDefaultFamilyName || given.column_families.contains(name);
-  if (!saved_.HasOwnFilter(name) || (is_listed && !given.use_saved_options) ||
+      name == kDefaultFamilyName || given_.column_families.contains(name);
+  if (!saved_.HasOwnFilter(name) || (is_listed && !given_.use_saved_options) ||
       FamilyOptionsOf(options_, name).compaction_filter_factory != nullptr) {
     return absl::OkStatus();
   }
@@ -104,10 +101,9 @@ absl::Status SettingsAtOpen::CheckKeepsFilter(const Options& given,
       "options and without use_saved_options"));
 }
 
-absl::Status SettingsAtOpen::CheckKeepsExpiry(const Options& given,
-                                              const std::string& name,
+absl::Status SettingsAtOpen::CheckKeepsExpiry(const std::string& name,
                                               bool has_expiring_values) const {
-  if (FamilyOptionsOf(given, name).expire_after != absl::ZeroDuration() ||
+  if (FamilyOptionsOf(given_, name).expire_after != absl::ZeroDuration() ||
       FamilyOptionsOf(options_, name).expire_after != absl::ZeroDuration()) {
     return absl::OkStatus();
   }

@@ -21,30 +21,33 @@ class SettingsAtOpen {
  public:
   // `options` are those of the open, which this object completes. See
   // BindingOptions::checks_saved_settings for `checks`.
-  SettingsAtOpen(Options& options, const std::string& directory, bool checks)
-      : options_(options), directory_(directory), checks_(checks) {}
+  SettingsAtOpen(Options& options, Options& given, const std::string& directory,
+                 bool checks)
+      : options_(options),
+        given_(given),
+        directory_(directory),
+        checks_(checks) {}
 
   // Reads the settings of an existing database. With use_saved_options it
   // applies them, also to `given`, the options as the program has passed them.
-  absl::Status Read(const ManifestState& manifest, Options& given);
+  absl::Status Read(const ManifestState& manifest);
   // Adds a family of the manifest to the options unless the program has listed
   // it, checks its comparator and its merge operator, and returns its order.
-  absl::StatusOr<KeyOrder> AddFamily(const Options& given,
-                                     const VersionEdit::Family& family);
+  absl::StatusOr<KeyOrder> AddFamily(const VersionEdit::Family& family);
   // Rejects options that do not fit the data, or that forget a saved setting.
-  absl::Status Check(const Options& given, const RecoveredState& state) const;
+  absl::Status Check(const RecoveredState& state) const;
   // Puts the settings of this open into the state that its new manifest starts
   // from, together with the present names of the merge operators.
   void Record(ManifestState& manifest) const;
   void LogChanges(const RecoveredState& state) const;
 
  private:
-  absl::Status CheckKeepsFilter(const Options& given,
-                                const std::string& name) const;
-  absl::Status CheckKeepsExpiry(const Options& given, const std::string& name,
+  absl::Status CheckKeepsFilter(const std::string& name) const;
+  absl::Status CheckKeepsExpiry(const std::string& name,
                                 bool has_expiring_values) const;
 
   Options& options_;
+  Options& given_;
   const std::string& directory_;
   const bool checks_;
   SavedOptions saved_;

@@ -293,11 +293,8 @@ absl::Status StateFollower::ReplayAllLogs() {
     mode = WalRecoveryMode::kPointInTime;
   }
   LISSOM_ASSIGN_OR_RETURN(
-      const FrozenLogs logs,
-      FreezeNeededLogs(frozen, deps_.directory, *manifest_));
-  for (size_t i = 0; i < logs.numbers.size(); ++i) {
-    log_bytes_[logs.numbers[i]] = logs.bytes[i];
-  }
+      const std::vector<uint64_t> logs,
+      FreezeNeededLogs(frozen, deps_.directory, *manifest_, log_bytes_));
   LISSOM_SYNC_POINT("ReadOnly:LogsFrozen");
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<const ManifestState> now,
                           RereadManifest());
@@ -316,7 +313,7 @@ absl::Status StateFollower::ReplayAllLogs() {
                                    .directory = deps_.directory,
                                    .mode = mode,
                                    .manifest = *manifest_,
-                                   .present = logs.numbers,
+                                   .present = logs,
                                    .position = &position},
                                   add)));
   position_ = stop.value_or(position);
