@@ -23,9 +23,10 @@ DbImpl* WriterOf(const DB& db) {
   return static_cast<DbImpl*>(&core);
 }
 
-FileHold* HoldOf(const DB& db) {
+// Null in the same cases.
+const DbDeps* DepsOf(const DB& db) {
   const DbImpl* const writer = WriterOf(db);
-  return writer == nullptr ? nullptr : writer->deps().hold;
+  return writer == nullptr ? nullptr : &writer->deps();
 }
 
 absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
@@ -45,7 +46,7 @@ absl::StatusOr<ManifestState> CurrentManifestOf(const DB& db) {
 // that get no more records.
 absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   if (!HoldsFiles(db)) return CurrentManifestOf(db);
-  const DbDeps& deps = WriterOf(db)->deps();
+  const DbDeps& deps = *DepsOf(db);
   WritePath& writes = deps.writes;
   ManifestState state;
   const auto end_logs = [&]() -> absl::Status {
@@ -89,10 +90,10 @@ absl::Status OpenAllTables(DB& db) {
 
 void SetCompressionSteps(DB& db, const ColumnFamily& family,
                          std::vector<CompressionStep> steps) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return;
-  MutexLock lock(writer->deps().mu);
-  if (const Family* const found = writer->deps().families.Find(family.id())) {
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr) return;
+  MutexLock lock(deps->mu);
+  if (const Family* const found = deps->families.Find(family.id())) {
     found->keyspace().SetCompressionSteps(std::move(steps));
   }
 }
@@ -114,9 +115,9 @@ void ShowBatchesWithoutChanges(UpdateIterator& feed) {
 }
 
 bool HoldFiles(DB& db) {
-  FileHold* const hold = HoldOf(db);
-  if (hold == nullptr) return false;
-  hold->Begin();
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr || deps->hold == nullptr) return false;
+  deps->hold->Begin();
   DbImpl& writer = *WriterOf(db);
   // The program may have flushed already, and copy no WAL. An error that lasts
   // fails the next write.
@@ -125,9 +126,8 @@ bool HoldFiles(DB& db) {
 }
 
 void ReleaseFiles(DB& db, bool ends_all) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr || !HoldsFiles(db)) return;
-  const DbDeps& deps = writer->deps();
+  if (!HoldsFiles(db)) return;
+  const DbDeps& deps = *DepsOf(db);
   deps.hold->End(ends_all);
   if (!deps.state.BeginFileWork()) return;
   deps.cleaner.DeleteObsoleteFiles();  // The logs go, and puts may find space.
@@ -136,8 +136,8 @@ void ReleaseFiles(DB& db, bool ends_all) {
 }
 
 bool HoldsFiles(const DB& db) {
-  const FileHold* const hold = HoldOf(db);
-  return hold != nullptr && hold->is_held();
+  const DbImpl* const writer = WriterOf(db);
+  return writer != nullptr && writer->HoldsFiles();
 }
 
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
@@ -155,41 +155,37 @@ absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
 }
 
 void ReleaseEvents(DB& db) {
-  if (const DbImpl* const writer = WriterOf(db))
-    writer->deps().events.Release();
+  if (const DbDeps* const deps = DepsOf(db)) deps->events.Release();
 }
 
 DataBytes DataBytesOf(const DB& db) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return {};
-  const DbDeps& deps = writer->deps();
-  const uint64_t held = deps.hold == nullptr ? 0 : deps.hold->data_bytes();
-  return {.live = deps.versions.TableBytes() + deps.versions.BlobFileBytes(),
-          .obsolete = deps.versions.ObsoleteBytes() + held};
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr) return {};
+  const uint64_t held = deps->hold == nullptr ? 0 : deps->hold->data_bytes();
+  return {.live = deps->versions.TableBytes() + deps->versions.BlobFileBytes(),
+          .obsolete = deps->versions.ObsoleteBytes() + held};
 }
 
 bool NoteQuota(const DB& db, bool is_near) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return false;
-  const DbDeps& deps = writer->deps();
-  MutexLock lock(deps.mu);
-  deps.compactions.set_quota_is_near(is_near);
-  if (!is_near || deps.state.closing() || !deps.compactions.TryPoke())
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr) return false;
+  MutexLock lock(deps->mu);
+  deps->compactions.set_quota_is_near(is_near);
+  if (!is_near || deps->state.closing() || !deps->compactions.TryPoke())
     return false;
-  const CompactionConditions conditions = deps.compactions.CurrentConditions();
-  return deps.families.AnyKeyspace([&](Keyspace& keyspace) LISSOM_DB_LOCKED {
+  const CompactionConditions conditions = deps->compactions.CurrentConditions();
+  return deps->families.AnyKeyspace([&](Keyspace& keyspace) LISSOM_DB_LOCKED {
     return keyspace.current_options().ttl <= absl::ZeroDuration() &&
-           deps.compactions.Compacting(keyspace, conditions);
+           deps->compactions.Compacting(keyspace, conditions);
   });
 }
 
 std::optional<uint64_t> Level0TablesOf(const DB& db,
                                        const ColumnFamily& family) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return std::nullopt;
-  MutexLock lock(writer->deps().mu);
-  const Keyspace* const keyspace =
-      writer->deps().families.KeyspaceOf(family.id());
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr) return std::nullopt;
+  MutexLock lock(deps->mu);
+  const Keyspace* const keyspace = deps->families.KeyspaceOf(family.id());
   if (keyspace == nullptr) return std::nullopt;
   const std::shared_ptr<const Version> version = keyspace->version();
   return std::ssize(version->level(0)) - keyspace->PostponedTables(*version);
@@ -259,13 +255,12 @@ std::vector<FamilyStall> StallsOf(const DB& db) {
 }
 
 void LimitAgeOfKeptLogs(DB& db, std::function<bool(uint64_t)> is_too_old) {
-  const DbImpl* const writer = WriterOf(db);
-  if (writer == nullptr) return;
-  const DbDeps& deps = writer->deps();
-  deps.logs.kept().SetAgeLimit(std::move(is_too_old));
-  if (!deps.state.BeginFileWork()) return;
-  deps.cleaner.DeleteObsoleteFiles();
-  deps.state.EndFileWork();
+  const DbDeps* const deps = DepsOf(db);
+  if (deps == nullptr) return;
+  deps->logs.kept().SetAgeLimit(std::move(is_too_old));
+  if (!deps->state.BeginFileWork()) return;
+  deps->cleaner.DeleteObsoleteFiles();
+  deps->state.EndFileWork();
 }
 
 }  // namespace lissom::bindings

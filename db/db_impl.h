@@ -81,6 +81,7 @@ class DbImpl final : public DbCore, private DbOwner {
   }
   // `deadline` is a time of Clock::Monotonic.
   absl::Status WaitForIdleUntil(absl::Duration deadline);
+  bool HoldsFiles() const;
   // Does no WAL that the manifest needs have a record?
   bool LogsAreEmpty() const;
   // Makes the last edit of the manifest say whether the files are held, and
@@ -136,7 +137,6 @@ class DbImpl final : public DbCore, private DbOwner {
   DbDeps SharedDeps();
   // Flushes all column families. No WAL with an earlier write is needed then.
   absl::Status FlushAndReleaseLogs();
-  bool HoldsFiles() const;
 
   // As in WriteOwner.
   absl::Status MakeRoom(const WaitLimit& wait_limit,
