@@ -10,10 +10,10 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "db/batch/batch_format.h"
 #include "db/compaction/level_targets.h"
 #include "db/control/clock_jump.h"
 #include "db/data_files/table_check.h"
-#include "db/ingest/held_keys.h"
 #include "db/ingest/huge_tables.h"
 #include "db/ingest/placement.h"
 #include "db/ingest/span_union.h"
@@ -56,6 +56,22 @@ absl::StatusOr<ExpiryTime> ExpiryOfPuts(const DbDeps& deps,
     LISSOM_RETURN_IF_ERROR(HandleClockJump(deps, expiry, {}));
   }
   return expiry;
+}
+
+// Does the write change one of these keys, which are listed by column family?
+// Throws what a comparator throws.
+bool ChangesAny(const WriteRequest& request,
+                const std::map<uint32_t, SpanUnion>& keys) {
+  const auto changes = [&keys](const BatchEntry& entry) {
+    const auto its = keys.find(entry.family);
+    const bool is_range = entry.kind == EntryKind::kRangeDelete;
+    return entry.kind != EntryKind::kLogData && its != keys.end() &&
+           its->second.Overlaps({.begin = entry.key,
+                                 .end = is_range ? entry.value : entry.key,
+                                 .end_exclusive = is_range});
+  };
+  return request.large_value.empty() ? AnyEntry(request.batch, changes)
+                                     : changes(KeyBeforeValue(request.batch));
 }
 
 // Checks the arguments, and divides them by column family.
@@ -327,10 +343,11 @@ class Ingestion {
 
   // If `is_last`, it ends without the tables only if space_ has an error.
   absl::Status AttemptWithHeldWrites(bool is_last) {
-    HeldKeys held;
+    std::map<uint32_t, SpanUnion> held;  // By family.
     for (const Target& target : targets_) {
-      held.Add(target.keyspace->family(), target.keyspace->order(),
-               target.part->tables);
+      SpanUnion keys(target.keyspace->order());
+      for (const auto& table : target.part->tables) keys.Add(SpanOf(table));
+      held.emplace(target.keyspace->family(), std::move(keys));
     }
     const auto attempts = [&]() -> absl::Status {
       while (true) {
@@ -348,7 +365,7 @@ class Ingestion {
       }
     };
     const auto is_held = [&held](const WriteRequest& request) {
-      return held.IsChangedBy(request);
+      return ChangesAny(request, held);
     };
     // Flushes run in order, and no write should wait for the earlier ones.
     LISSOM_RETURN_IF_ERROR(deps_.flushes.WaitForFlush(nullptr));
