@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
 #include "db/version/version.h"
 #include "util/strings.h"
 
@@ -17,31 +18,21 @@ namespace {
 constexpr std::string_view kUnitLetters = "KMGTP";
 constexpr size_t kCompressionLevels = Version::kLevels;
 
-// Removes and returns the text up to the next `separator`, without its blanks.
-// After the last part `text` is nullopt.
-std::string_view TakePart(std::optional<std::string_view>& text,
-                          char separator) {
-  const std::string_view all = *text;
-  const size_t end = all.find(separator);
-  text.reset();
-  if (end != std::string_view::npos) text = all.substr(end + 1);
-  return WithoutBlanks(all.substr(0, end));
-}
-
-std::optional<Compression> ParseOneCompression(std::string_view text) {
-  std::optional<std::string_view> rest = text;
-  const std::string kind = absl::AsciiStrToLower(ToAbsl(TakePart(rest, ':')));
-  if (kind == "none" && !rest.has_value()) return Compression::None();
-  if (kind == "auto" && !rest.has_value()) return Compression::Auto();
-  if (kind == "frames" && !rest.has_value()) return Compression::Frames();
+std::optional<Compression> ParseOneCompression(const std::string& text) {
+  const std::vector<std::string> parts =
+      absl::StrSplit(text, absl::MaxSplits(':', 2));
+  const std::string kind =
+      absl::AsciiStrToLower(absl::StripAsciiWhitespace(parts[0]));
+  if (kind == "none" && parts.size() == 1) return Compression::None();
+  if (kind == "auto" && parts.size() == 1) return Compression::Auto();
+  if (kind == "frames" && parts.size() == 1) return Compression::Frames();
   int level = 0;
   if (kind != "zstd" ||
-      (rest.has_value() &&
-       !absl::SimpleAtoi(ToAbsl(TakePart(rest, ':')), &level))) {
+      (parts.size() > 1 && !absl::SimpleAtoi(parts[1], &level))) {
     return std::nullopt;
   }
   const std::optional<uint64_t> dictionary =
-      ParseSizeValue(WithoutBlanks(rest.value_or("0")));
+      ParseSizeValue(parts.size() > 2 ? WithoutBlanks(parts[2]) : "0");
   if (!dictionary.has_value()) return std::nullopt;
   return Compression::Zstd(level, *dictionary);
 }
@@ -125,9 +116,8 @@ std::string CompressionValueText(const std::vector<Compression>& levels) {
 std::optional<std::vector<Compression>> ParseCompressionValue(
     std::string_view text) {
   std::vector<Compression> levels;
-  for (std::optional<std::string_view> rest = text; rest.has_value();) {
-    const std::optional<Compression> level =
-        ParseOneCompression(TakePart(rest, ','));
+  for (const auto part : absl::StrSplit(std::string(text), ',')) {
+    const auto level = ParseOneCompression(std::string(part));
     if (!level.has_value() || levels.size() == kCompressionLevels) {
       return std::nullopt;
     }
