@@ -115,7 +115,9 @@ void RepairJob::NoteLostValue(uint32_t family, const InternalKeyView& key) {
   if (OperatorOf(name) == nullptr && MergeOperatorOf(state_, family).empty()) {
     return;
   }
-  SequenceNumber& newest = lost_values_[family][std::string(key.user_key)];
+  const UserKeyLess less = {sources_.at(family)->order};
+  LostValues& values = lost_values_.try_emplace(family, less).first->second;
+  SequenceNumber& newest = values[std::string(key.user_key)];
   newest = std::max(newest, key.sequence());
 }
 

@@ -57,6 +57,13 @@ absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
                                         const std::string& family,
                                         const std::string& comparator);
 
+struct UserKeyLess {
+  bool operator()(std::string_view a, std::string_view b) const {
+    return order.CompareUser(a, b) < 0;
+  }
+  KeyOrder order;
+};
+
 class RepairJob {
  public:
   // `options` are filled in, and outlive the job.
@@ -99,7 +106,7 @@ class RepairJob {
 
   // The newest lost value of each key, in families that may have merge
   // operands.
-  using LostValues = std::map<std::string, SequenceNumber>;
+  using LostValues = std::map<std::string, SequenceNumber, UserKeyLess>;
   void NoteLostValue(uint32_t family, const InternalKeyView& key);
   const std::map<uint32_t, LostValues>& lost_values() const {
     return lost_values_;

@@ -64,7 +64,6 @@ class SavedTableMerger {
         deps_(job.OutputsOf(family_)),
         output_(deps_, LastLevelOptions(job.OptionsOf(family_), blobs)) {
     MakeRuns(tables);
-    SortLostValues();
   }
 
   absl::StatusOr<std::vector<TableMetadata>> Run() {
@@ -224,29 +223,13 @@ class SavedTableMerger {
                        /*may_cut=*/!std::exchange(key_.has_output, true));
   }
 
-  // The job knows keys by their bytes, but the comparator decides which of them
-  // are the same key.
-  void SortLostValues() {
-    const auto family = job_.lost_values().find(family_);
-    if (family == job_.lost_values().end()) return;
-    for (const auto& [key, sequence] : family->second) {
-      SequenceNumber& newest = lost_values_[key];
-      newest = std::max(newest, sequence);
-    }
-  }
-
   // Returns the sequence of the current key's newest lost value, or 0.
   SequenceNumber LostValue() const {
-    const auto found = lost_values_.find(user_key_);
-    return found == lost_values_.end() ? 0 : found->second;
+    const auto family = job_.lost_values().find(family_);
+    if (family == job_.lost_values().end()) return 0;
+    const auto found = family->second.find(user_key_);
+    return found == family->second.end() ? 0 : found->second;
   }
-
-  struct Less {
-    bool operator()(std::string_view a, std::string_view b) const {
-      return order.CompareUser(a, b) < 0;
-    }
-    const KeyOrder& order;
-  };
 
   RepairJob& job_;
   const uint32_t family_;
@@ -255,7 +238,6 @@ class SavedTableMerger {
   const OutputDeps deps_;
   TableOutput output_;
   std::vector<SortedRun> runs_;
-  std::map<std::string_view, SequenceNumber, Less> lost_values_{Less{order_}};
   std::string user_key_;
   KeyState key_;
   std::string operand_;
