@@ -13,75 +13,49 @@
 namespace lissom {
 namespace {
 
-// Applies the edits of one manifest as far as they can be read.
-class EditPrefix {
- public:
-  // kDataLoss: it has stopped before the end of the file.
-  absl::Status Read(FileSystem& files, const std::string& directory,
-                    uint64_t number) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::unique_ptr<LogReader> reader,
-        LogReader::Open(files, ManifestFileName(directory, number),
-                        LogKind::kManifest, number));
-    LogRecord record;
-    for (uint64_t ordinal = 1;; ++ordinal) {
-      LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
-      if (!more) break;
-      if (record.ordinal != ordinal)
-        return absl::DataLossError("an edit is missing");
-      LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit,
-                              VersionEdit::Decode(record.payload));
-      LISSOM_RETURN_IF_ERROR(Apply(edit));
-      edits_ = ordinal;
-      bytes_ = reader->offset();
-    }
-    LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
-                            files.ListDirectory(directory));
-    return edits_ >= SyncedEditIn(names, number) &&
-                   reader->end().kind == LogReader::End::Kind::kClean
-               ? absl::OkStatus()
-               : absl::DataLossError("the end of the manifest is invalid");
-  }
+// The sum of the edits of one manifest, as far as they can be read.
+struct EditPrefix {
+  ManifestNumbers numbers;
+  uint64_t edits = 0;
+  uint64_t bytes = 0;
+  std::map<uint64_t, VersionEdit::NewTable> tables;
+  std::set<uint64_t> removed;
+};
 
-  bool has_state() const { return numbers_.complete(); }
-
-  void MoveTo(ManifestRemains& remains) {
-    remains.has_state = true;
-    remains.state = numbers_.ToState();
-    remains.state.manifest_edits = edits_;
-    remains.state.manifest_bytes = bytes_;
-    for (auto& [number, entry] : tables_) {
-      if (numbers_.WasDropped(entry.table.family)) {
-        removed_.insert(number);
-      } else {
-        remains.state.tables.push_back(std::move(entry));
-      }
-    }
-    remains.removed = std::move(removed_);
-  }
-
- private:
-  absl::Status Apply(const VersionEdit& edit) {
-    ManifestNumbers part = numbers_.PartFor(edit);
+// kDataLoss: it has stopped before the end of the file.
+absl::Status ReadEditPrefix(FileSystem& files, const std::string& directory,
+                            uint64_t number, EditPrefix& sum) {
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::unique_ptr<LogReader> reader,
+      LogReader::Open(files, ManifestFileName(directory, number),
+                      LogKind::kManifest, number));
+  for (LogRecord record;; ++sum.edits) {
+    LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
+    if (!more) break;
+    if (record.ordinal != sum.edits + 1)
+      return absl::DataLossError("an edit is missing");
+    LISSOM_ASSIGN_OR_RETURN(const VersionEdit edit,
+                            VersionEdit::Decode(record.payload));
+    ManifestNumbers part = sum.numbers.PartFor(edit);
     LISSOM_RETURN_IF_ERROR(part.Apply(edit));
-    numbers_.Adopt(edit, std::move(part));
+    sum.numbers.Adopt(edit, std::move(part));
     for (const VersionEdit::RemovedTable& table : edit.removed) {
-      tables_.erase(table.number);
-      removed_.insert(table.number);
+      sum.tables.erase(table.number);
+      sum.removed.insert(table.number);
     }
     for (const VersionEdit::NewTable& entry : edit.added) {
-      tables_[entry.table.number] = entry;
-      removed_.erase(entry.table.number);  // It has only moved.
+      sum.tables[entry.table.number] = entry;
+      sum.removed.erase(entry.table.number);  // It has only moved.
     }
-    return absl::OkStatus();
+    sum.bytes = reader->offset();
   }
-
-  ManifestNumbers numbers_;
-  uint64_t edits_ = 0;
-  uint64_t bytes_ = 0;
-  std::map<uint64_t, VersionEdit::NewTable> tables_;
-  std::set<uint64_t> removed_;
-};
+  LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
+                          files.ListDirectory(directory));
+  return sum.edits >= SyncedEditIn(names, number) &&
+                 reader->end().kind == LogReader::End::Kind::kClean
+             ? absl::OkStatus()
+             : absl::DataLossError("the end of the manifest is invalid");
+}
 
 }  // namespace
 
@@ -99,11 +73,22 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     candidates.insert(candidates.begin(), *current);
   }
   for (const uint64_t number : candidates) {
-    EditPrefix edits;
-    const absl::Status read = edits.Read(files, directory, number);
+    EditPrefix sum;
+    const absl::Status read = ReadEditPrefix(files, directory, number, sum);
     if (!absl::IsDataLoss(read)) LISSOM_RETURN_IF_ERROR(read);
-    if (!edits.has_state()) continue;
-    edits.MoveTo(remains);
+    if (!sum.numbers.complete()) continue;
+    remains.has_state = true;
+    remains.state = sum.numbers.ToState();
+    remains.removed = std::move(sum.removed);
+    for (auto& [table, entry] : sum.tables) {
+      if (sum.numbers.WasDropped(entry.table.family)) {
+        remains.removed.insert(table);
+      } else {
+        remains.state.tables.push_back(std::move(entry));
+      }
+    }
+    remains.state.manifest_edits = sum.edits;
+    remains.state.manifest_bytes = sum.bytes;
     remains.state.manifest_number = number;
     // A copy of live files does not need its empty WALs.
     if (whole.ok() && whole->manifest_number == number)
