@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "absl/strings/str_cat.h"
 #include "db/backup/backup_file.h"
 #include "db/core/db_metrics.h"
 #include "db/jobs/range_compaction.h"

@@ -7,7 +7,6 @@
 #define LISSOM_DB_BACKUP_CHECKED_COPY_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
 
 #include "absl/functional/function_ref.h"

@@ -1,7 +1,6 @@
 #include "db/backup/rocksdb_options_file.h"
 
 #include <cstdint>
-#include <utility>
 
 #include "util/status_macros.h"
 #include "util/whole_file.h"

@@ -16,9 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
-#include "absl/status/statusor.h"
 #include "db/data_files/open_tables.h"
 #include "db/memtable/memtable.h"
 #include "db/open/data_files.h"
