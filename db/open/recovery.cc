@@ -1,6 +1,7 @@
 #include "db/open/recovery.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -58,7 +59,8 @@ class Replayer {
             std::max(deps.write_buffer_size,
                      state.sources.size() > 1 ? deps.families_bytes : 0),
             kMaxMemtableBytes)),
-        memtables_(state.manifest, state.sources) {
+        memtables_(state.manifest, state.sources,
+                   std::bind_front(&Replayer::Write, this)) {
     for (const auto& [level, table] : state.manifest.tables) {
       if (level == 0) level0_.emplace(table.largest_sequence, table.family);
     }
@@ -67,39 +69,27 @@ class Replayer {
   absl::Status Apply(std::string_view batch, SequenceNumber first) {
     // A new table must not enclose one that was ingested into level 0.
     while (!level0_.empty() && level0_.begin()->first < first) {
-      LISSOM_RETURN_IF_ERROR(
-          Flush(memtables_.families()[level0_.begin()->second]));
+      LISSOM_RETURN_IF_ERROR(memtables_.Flush(level0_.begin()->second));
       level0_.erase(level0_.begin());
     }
     LISSOM_RETURN_IF_ERROR(memtables_.Add(batch, first));
-    if (memtables_.content_bytes() <= max_bytes_) return absl::OkStatus();
     // Free a quarter of the memory. With many families a single one frees
     // little, and the search for the largest would follow nearly every batch.
-    for (ReplayMemtables::Family* const family :
-         memtables_.Largest(memtables_.content_bytes() - max_bytes_ / 4 * 3)) {
-      LISSOM_RETURN_IF_ERROR(Flush(*family));
-    }
-    return absl::OkStatus();
+    return memtables_.Limit(max_bytes_, max_bytes_ / 4 * 3);
   }
 
-  absl::Status FlushAll() {
-    for (auto& [id, family] : memtables_.families()) {
-      LISSOM_RETURN_IF_ERROR(Flush(family));
-    }
-    return absl::OkStatus();
-  }
+  absl::Status FlushAll() { return memtables_.FlushAll(); }
 
  private:
-  absl::Status Flush(ReplayMemtables::Family& family) {
-    const Ref<const Memtable> memtable = memtables_.Take(family);
-    if (!memtable) return absl::OkStatus();
+  absl::Status Write(const TableSource& source,
+                     const Ref<const Memtable>& memtable) {
     std::shared_ptr<const Version> version;
     if (!memtable->range_deletes().empty()) {
-      LISSOM_ASSIGN_OR_RETURN(version, VersionOf(family.source->family));
+      LISSOM_ASSIGN_OR_RETURN(version, VersionOf(source.family));
     }
     LISSOM_ASSIGN_OR_RETURN(
         std::optional<TableMetadata> table,
-        deps_.flush(*family.source, memtable, version, state_.manifest));
+        deps_.flush(source, memtable, version, state_.manifest));
     if (table.has_value()) state_.tables.push_back(*std::move(table));
     LISSOM_SYNC_POINT("Recovery:Flushed");
     return absl::OkStatus();

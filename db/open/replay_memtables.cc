@@ -73,8 +73,8 @@ absl::StatusOr<FamilySources> SourcesOfFamilies(
 }
 
 ReplayMemtables::ReplayMemtables(const ManifestState& manifest,
-                                 const FamilySources& sources)
-    : last_family_(LastFamilyInLogs(manifest)) {
+                                 const FamilySources& sources, Write write)
+    : write_(std::move(write)), last_family_(LastFamilyInLogs(manifest)) {
   for (const auto& [id, source] : sources) {
     families_[id] = {.source = source,
                      .flushed = FlushedSequence(manifest, id)};
@@ -117,25 +117,30 @@ absl::Status ReplayMemtables::Add(std::string_view batch,
   return ForEachReplayedChange(batch, first, last_family_, add);
 }
 
-std::vector<ReplayMemtables::Family*> ReplayMemtables::Largest(size_t bytes) {
-  std::multimap<size_t, Family*, std::greater<>> by_size;
-  for (auto& [id, family] : families_) {
-    if (family.content_bytes > 0)
-      by_size.emplace(family.content_bytes, &family);
+absl::Status ReplayMemtables::Limit(size_t max_bytes, size_t kept_bytes) {
+  if (content_bytes_ <= max_bytes) return absl::OkStatus();
+  std::multimap<size_t, uint32_t, std::greater<>> by_size;
+  for (const auto& [id, family] : families_) {
+    if (family.content_bytes > 0) by_size.emplace(family.content_bytes, id);
   }
-  std::vector<Family*> largest;
-  for (const auto& [size, family] : by_size) {
-    if (bytes == 0) break;
-    largest.push_back(family);
-    bytes -= std::min(bytes, size);
+  for (const auto& [size, id] : by_size) {
+    if (content_bytes_ <= kept_bytes) break;
+    LISSOM_RETURN_IF_ERROR(Flush(id));
   }
-  return largest;
+  return absl::OkStatus();
 }
 
-Ref<Memtable> ReplayMemtables::Take(Family& family) {
+absl::Status ReplayMemtables::Flush(uint32_t id) {
+  Family& family = families_[id];
   if (!family.first_changes.empty()) MoveToMemtable(family);
   content_bytes_ -= std::exchange(family.content_bytes, 0);
-  return std::exchange(family.memtable, nullptr);
+  const Ref<const Memtable> memtable = std::exchange(family.memtable, nullptr);
+  return memtable ? write_(*family.source, memtable) : absl::OkStatus();
+}
+
+absl::Status ReplayMemtables::FlushAll() {
+  for (const auto& [id, family] : families_) LISSOM_RETURN_IF_ERROR(Flush(id));
+  return absl::OkStatus();
 }
 
 }  // namespace lissom

@@ -88,27 +88,31 @@ class ReplayMemtables {
     size_t empty_bytes = 0;
   };
 
+  // Writes a memtable of the family with this source to a table.
+  using Write = std::function<absl::Status(const TableSource&,
+                                           const Ref<const Memtable>&)>;
+
   // `sources` has all families of `manifest`.
-  ReplayMemtables(const ManifestState& manifest, const FamilySources& sources);
+  ReplayMemtables(const ManifestState& manifest, const FamilySources& sources,
+                  Write write);
 
   // Adds the changes of a batch. kInvalidArgument: the batch is malformed, or
   // it changes a family that never existed.
   absl::Status Add(std::string_view batch, SequenceNumber first);
 
-  std::map<uint32_t, Family>& families() { return families_; }
-  // Of all families.
-  size_t content_bytes() const { return content_bytes_; }
-  // Returns the families with the most changes, largest first: as few as have
-  // `bytes` of content together. Cost: it visits each family.
-  std::vector<Family*> Largest(size_t bytes);
-  // Removes the changes of a family and returns them; null if there are none.
-  // Later changes go to a new memtable.
-  Ref<Memtable> Take(Family& family);
+  // If the changes use more than `max_bytes`, flushes the families with the
+  // most, as few as leave at most `kept_bytes`. It then visits each family.
+  absl::Status Limit(size_t max_bytes, size_t kept_bytes);
+  // Writes the changes of a family, if there are any. Later changes go to a new
+  // memtable.
+  absl::Status Flush(uint32_t id);
+  absl::Status FlushAll();
 
  private:
   void AddChange(Family& family, const BatchEntry& change,
                  SequenceNumber sequence);
 
+  const Write write_;
   std::map<uint32_t, Family> families_;  // By id.
   size_t content_bytes_ = 0;
   const uint32_t last_family_;  // Changes of later families are corruption.

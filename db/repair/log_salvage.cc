@@ -76,8 +76,7 @@ absl::Status LogSalvage::ForEachRecord(Visit visit) {
 }
 
 absl::Status LogSalvage::VisitLog(LogReader& reader, Visit visit) {
-  const std::string path =
-      WalFileName(job_.directory(), reader.header().number);
+  const std::string& path = reader.path();
   LogRecord record;
   while (true) {
     const uint64_t offset = reader.offset();
@@ -133,29 +132,21 @@ absl::Status LogSalvage::WriteTables(std::vector<SavedTable>& tables) {
   constexpr size_t kMaxBytes = size_t{1} << 30;
   const size_t max_bytes =
       std::min(*job_.options().write_buffer_size, kMaxBytes);
-  ReplayMemtables memtables(job_.state(), job_.sources());
+  ReplayMemtables memtables(
+      job_.state(), job_.sources(),
+      [&](const TableSource& source, const auto& memtable) {
+        return Flush(source.family, memtable, tables);
+      });
   LISSOM_RETURN_IF_ERROR(
       ForEachRecord([&](const LogRecord& record) -> absl::Status {
         LISSOM_RETURN_IF_ERROR(memtables.Add(record.payload, record.ordinal));
-        if (memtables.content_bytes() <= max_bytes) return absl::OkStatus();
-        for (ReplayMemtables::Family* const family :
-             memtables.Largest(memtables.content_bytes() - max_bytes / 2)) {
-          LISSOM_RETURN_IF_ERROR(Flush(memtables, *family, tables));
-        }
-        return absl::OkStatus();
+        return memtables.Limit(max_bytes, max_bytes / 2);
       }));
-  for (auto& [id, family] : memtables.families()) {
-    LISSOM_RETURN_IF_ERROR(Flush(memtables, family, tables));
-  }
-  return absl::OkStatus();
+  return memtables.FlushAll();
 }
 
-absl::Status LogSalvage::Flush(ReplayMemtables& memtables,
-                               ReplayMemtables::Family& family,
+absl::Status LogSalvage::Flush(uint32_t id, const Ref<const Memtable>& memtable,
                                std::vector<SavedTable>& tables) {
-  const Ref<const Memtable> memtable = memtables.Take(family);
-  if (!memtable) return absl::OkStatus();
-  const uint32_t id = family.source->family;
   const ColumnFamilyOptions options = job_.OptionsOf(id);
   absl::StatusOr<FlushResult> flushed =
       RunFlush(job_.OutputsOf(id), {.options = options,

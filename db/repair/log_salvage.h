@@ -57,8 +57,7 @@ class LogSalvage {
   absl::Status VisitLog(LogReader& reader, Visit visit);
   bool IsAbandoned(SequenceNumber first, SequenceNumber last) const;
   absl::Status Note(const LogRecord& record);
-  absl::Status Flush(ReplayMemtables& memtables,
-                     ReplayMemtables::Family& family,
+  absl::Status Flush(uint32_t id, const Ref<const Memtable>& memtable,
                      std::vector<SavedTable>& tables);
 
   RepairJob& job_;
