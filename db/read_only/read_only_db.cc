@@ -405,14 +405,8 @@ std::map<std::string, absl::Status> ReadOnlyDb::UnreadableFamilies() {
   return reasons;
 }
 
-Metrics ReadOnlyDb::MetricsOf(const FollowerState& state,
-                              const Family* family) {
-  Metrics metrics = GaugesOf(state, family);
-  metrics_.ReadInto(&metrics);
-  return metrics;
-}
-
-Metrics ReadOnlyDb::GaugesOf(const FollowerState& state, const Family* family) {
+Metrics ReadOnlyDb::MetricsOf(const FollowerState& state, const Family* family,
+                              bool with_counters) {
   Metrics metrics;
   std::vector<MeasuredTree> trees;
   for (const std::shared_ptr<const ShownTree>& tree : *state.trees) {
@@ -439,6 +433,7 @@ Metrics ReadOnlyDb::GaugesOf(const FollowerState& state, const Family* family) {
   metrics.wal_files = state.wal_files;
   metrics.wal_file_bytes = state.wal_bytes;
   metrics.indexed_batch_bytes = batch_bytes()->load(std::memory_order_relaxed);
+  if (with_counters) metrics_.ReadInto(&metrics);
   return metrics;
 }
 
@@ -470,8 +465,7 @@ absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
   const ShownTree* const tree =
       state->TreeOf(family == nullptr ? 0 : family->id);
   if (tree == nullptr) return DroppedFamilyError();
-  const Metrics metrics = IsCounterProperty(name) ? MetricsOf(*state, family)
-                                                  : GaugesOf(*state, family);
+  const Metrics metrics = MetricsOf(*state, family, IsCounterProperty(name));
   return PropertyInt(name, {.metrics = metrics,
                             .version = *tree->version,
                             .earliest_snapshot = [this] {

@@ -141,10 +141,9 @@ class ReadOnlyDb final : public DbCore {
   std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
                                                   const FollowerState* before);
   void Show(const Ref<FollowerState>& next);
-  // Of `family`, or of all.
-  Metrics MetricsOf(const FollowerState& state, const Family* family);
-  // The same without what the MetricsRecorder has.
-  Metrics GaugesOf(const FollowerState& state, const Family* family);
+  // Of `family`, or of all. The counters are those of the MetricsRecorder.
+  Metrics MetricsOf(const FollowerState& state, const Family* family,
+                    bool with_counters = true);
   absl::Status VerifyFiles();
 
   const GivenOptions given_;
