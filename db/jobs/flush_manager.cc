@@ -314,16 +314,13 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   // known that the disk is full.
   if (KindOf(result.status()) == ErrorKind::kNoSpace) result = flush();
   LISSOM_ASSIGN_OR_RETURN(FlushResult flushed, std::move(result));
-  if (flushed.table.has_value()) {
-    event.table = flushed.table->number;
-    event.written_bytes = flushed.table->size;
-    event.entries_written = flushed.table->entries;
+  flushing.tables = std::move(flushed.edit);
+  for (const VersionEdit::NewTable& added : flushing.tables.added) {
+    if (!event.table.has_value()) event.table = added.table.number;
+    event.written_bytes += added.table.size;
+    event.entries_written += added.table.entries;
   }
-  for (const TableMetadata& table : flushed.more_tables) {
-    event.written_bytes += table.size;
-    event.entries_written += table.entries;
-  }
-  return deps_.output.AddTables(std::move(flushed), flushing.tables);
+  return absl::OkStatus();
 }
 
 absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
@@ -340,7 +337,10 @@ absl::Status FlushManager::FlushAllMemory(VersionEdit& edit) {
           FlushResult flushed,
           FlushMemtables(deps_, *keyspace, std::move(memtables),
                          deps_.output.Outputs(keyspace->source())));
-      LISSOM_RETURN_IF_ERROR(deps_.output.AddTables(std::move(flushed), edit));
+      absl::Cleanup remove = [&] { deps_.output.RemoveTables(flushed.edit); };
+      edit.added.insert(edit.added.end(), flushed.edit.added.begin(),
+                        flushed.edit.added.end());
+      std::move(remove).Cancel();
     }
     return SyncNames(edit);
   });

@@ -164,25 +164,6 @@ double JobOutput::MeasureLimiter(uint64_t plan_bytes,
          std::max(absl::ToDoubleSeconds(clock.Monotonic() - start), 0.001);
 }
 
-absl::Status JobOutput::AddTables(FlushResult flushed, VersionEdit& edit) {
-  if (!flushed.table.has_value()) return absl::OkStatus();
-  absl::Status status = Guarded([&] {
-    const size_t count = edit.added.size() + 1 + flushed.more_tables.size();
-    if (count > edit.added.capacity()) edit.added.reserve(2 * count);
-    return absl::OkStatus();
-  });
-  const auto add = [&](TableMetadata& table) {
-    if (status.ok()) {
-      edit.added.push_back({.level = 0, .table = std::move(table)});
-    } else {
-      RemoveFilesOf(table);
-    }
-  };
-  add(*flushed.table);
-  for (TableMetadata& table : flushed.more_tables) add(table);
-  return status;
-}
-
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
   const DbState::Editing editing(deps_.state, StallCause::kManifest);
   return deps_.versions.Apply(edit);
@@ -233,15 +214,11 @@ void JobOutput::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
 }
 
 void JobOutput::RemoveTables(const VersionEdit& edit) {
+  FileRemover& remover = deps_.cleaner.remover();
   for (const VersionEdit::NewTable& added : edit.added) {
-    RemoveFilesOf(added.table);
-  }
-}
-
-void JobOutput::RemoveFilesOf(const TableMetadata& table) {
-  deps_.cleaner.remover().RemoveUnneeded(TableFileName, table.number);
-  if (const BlobFileInfo* const blob = table.own_blob_file()) {
-    deps_.cleaner.remover().RemoveUnneeded(BlobFileName, blob->number);
+    remover.RemoveUnneeded(TableFileName, added.table.number);
+    if (const BlobFileInfo* const blob = added.table.own_blob_file())
+      remover.RemoveUnneeded(BlobFileName, blob->number);
   }
 }
 

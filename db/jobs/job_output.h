@@ -16,7 +16,6 @@
 #include "absl/status/statusor.h"
 #include "db/core/db_deps.h"
 #include "db/jobs/db_state.h"
-#include "db/output/flush_job.h"
 #include "db/output/table_output.h"
 
 namespace lissom {
@@ -39,9 +38,6 @@ class JobOutput {
   double MeasureLimiter(uint64_t plan_bytes,
                         const std::function<bool()>& cancelled);
 
-  // Moves the tables of a flush into `edit`. If there is no memory for that, it
-  // removes their files and returns kResourceExhausted.
-  absl::Status AddTables(FlushResult flushed, VersionEdit& edit);
   // VersionSet::Apply, also on a full disk.
   absl::Status Apply(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // Call this after an edit is applied, before reads see it. It opens the new
@@ -54,7 +50,6 @@ class JobOutput {
   void RemoveTables(const VersionEdit& edit);
 
  private:
-  void RemoveFilesOf(const TableMetadata& table);
   // A merge operator has failed in a flush or a compaction.
   void ReportMergeFailure(const absl::Status& failure,
                           const TableSource& source);

@@ -311,10 +311,12 @@ class Opener {
                                  .version = version,
                                  // Install does it before it switches CURRENT.
                                  .syncs_directory = false}));
-          if (!flushed.more_tables.empty()) {
+          std::vector<VersionEdit::NewTable>& added = flushed.edit.added;
+          if (added.empty()) return std::nullopt;
+          if (added.size() > 1) {
             return absl::InternalError("a batch encloses an ingested table");
           }
-          return std::move(flushed.table);
+          return std::move(added.front().table);
         },
         .order_of =
             [this](const VersionEdit::Family& family) {

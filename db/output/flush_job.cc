@@ -272,19 +272,17 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
     LISSOM_RETURN_IF_ERROR(
         WriteSlice(deps, input, slice, options, may_divide, parts));
   }
-  std::vector<TableMetadata>& tables = parts.tables;
   result.counts = parts.counts;
   LISSOM_RETURN_IF_ERROR(CheckEntriesRead(result.counts.entries_in, entries));
-  if (tables.empty()) return result;
+  if (parts.tables.empty()) return result;
   if (input.syncs_directory) {
     LISSOM_RETURN_IF_ERROR(
         deps.source.file_system->SyncDirectory(deps.source.directory));
   }
+  for (TableMetadata& table : parts.tables)
+    result.edit.added.push_back({.level = 0, .table = std::move(table)});
   // Nothing may throw from here on, because only the result knows the files.
   for (const auto& output : parts.outputs) output->Release();
-  result.table = std::move(tables.front());
-  tables.erase(tables.begin());
-  result.more_tables = std::move(tables);
   return result;
 }
 

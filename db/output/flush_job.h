@@ -27,10 +27,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "db/data_files/table_file.h"
 #include "db/memtable/memtable.h"
 #include "db/output/table_output.h"
 #include "db/version/version.h"
+#include "db/version/version_edit.h"
 #include "lissom/options.h"
 #include "table/format/format.h"
 
@@ -54,8 +54,7 @@ struct FlushInput {
   // null.
   std::shared_ptr<const Version> version = nullptr;
   // When the range deletes of a table need this much memory, another table
-  // begins (FlushResult::more_tables). By default the flush fails if they do
-  // not fit into one table.
+  // begins. By default the flush fails if they do not fit into one table.
   size_t max_range_bytes = SIZE_MAX;
   // False: the caller syncs the directory, once for many flushes. Until then
   // the names of the tables are not durable.
@@ -66,9 +65,7 @@ struct FlushInput {
 };
 
 struct FlushResult {
-  std::optional<TableMetadata> table;  // None: the memtables were empty.
-  // Must be installed together with `table`.
-  std::vector<TableMetadata> more_tables;
+  VersionEdit edit;  // Only added tables. None: the memtables were empty.
   OutputCounts counts;
 };
 

@@ -104,11 +104,8 @@ absl::Status WriteMemtablesOf(const ReadOnlyCheckpointDeps& deps,
                            .snapshots = {last},
                            .version = tree->version,
                            .max_range_bytes = kMaxRangeBytes}));
-    if (!flushed.table.has_value()) continue;
-    state.tables.push_back({.level = 0, .table = *std::move(flushed.table)});
-    for (TableMetadata& table : flushed.more_tables) {
-      state.tables.push_back({.level = 0, .table = std::move(table)});
-    }
+    for (VersionEdit::NewTable& added : flushed.edit.added)
+      state.tables.push_back(std::move(added));
   }
   return absl::OkStatus();
 }

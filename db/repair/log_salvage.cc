@@ -158,8 +158,8 @@ absl::Status LogSalvage::Flush(uint32_t id, const Ref<const Memtable>& memtable,
     return absl::InternalError(flushed.status().message());
   }
   LISSOM_RETURN_IF_ERROR(flushed.status());
-  if (!flushed->table.has_value()) return absl::OkStatus();
-  tables.push_back({.meta = *std::move(flushed->table),
+  if (flushed->edit.added.empty()) return absl::OkStatus();
+  tables.push_back({.meta = std::move(flushed->edit.added.front().table),
                     .from = SavedTable::From::kLogs,
                     .is_new = true});
   return absl::OkStatus();

@@ -47,14 +47,15 @@ class FlushJob : public ::testing::Test {
                                     .max_range_bytes = max_range_bytes_});
   }
 
+  static const TableMetadata& FirstTableOf(const FlushResult& result) {
+    return result.edit.added.at(0).table;
+  }
+
   // Returns the tables in the order of their keys. Checks that they can be in
   // level 0 together.
   Version::Level TablesOf(const FlushResult& result) {
-    VersionEdit edit;
-    edit.added.push_back({.level = 0, .table = result.table.value()});
-    for (const TableMetadata& table : result.more_tables) {
-      edit.added.push_back({.level = 0, .table = table});
-    }
+    const VersionEdit& edit = result.edit;
+    EXPECT_THAT(edit.added, ::testing::Not(IsEmpty()));
     VersionBuilder builder(std::make_shared<const TableSource>(world_.source()),
                            nullptr);
     EXPECT_OK(builder.Apply(edit));
@@ -75,7 +76,7 @@ class FlushJob : public ::testing::Test {
 TEST_F(FlushJob, MakesNoTableOfAnEmptyMemtable) {
   const auto result = Flush({MemtableOf({}), MemtableOf({})}, {kMaxSequence});
   ASSERT_OK(result);
-  EXPECT_FALSE(result->table.has_value());
+  EXPECT_THAT(result->edit.added, IsEmpty());
   EXPECT_THAT(world_.disk().Files(), IsEmpty());
 }
 
@@ -85,8 +86,8 @@ TEST_F(FlushJob, WritesTheMemtableAsOneDurableTable) {
                          Put("a", 2, "old")})},
             {2, 10});
   ASSERT_OK(result);
-  ASSERT_TRUE(result->table.has_value());
-  const TableMetadata& table = *result->table;
+  ASSERT_EQ(result->edit.added.size(), 1u);
+  const TableMetadata& table = FirstTableOf(*result);
   EXPECT_THAT(world_.Read({world_.Open(table)}),
               ElementsAre(Put("a", 5, "A"), Put("a", 2, "old"),
                           Put("b", 3, "B"), Tombstone("c", 4)));
@@ -107,7 +108,7 @@ TEST_F(FlushJob, LeavesOutWhatNobodySeesAndKeepsEveryTombstone) {
       Flush({MemtableOf({Put("a", 1, ""), Put("a", 2, ""), Tombstone("a", 3)})},
             {10});
   ASSERT_OK(result);
-  EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
+  EXPECT_THAT(world_.Read({world_.Open(FirstTableOf(*result))}),
               ElementsAre(Tombstone("a", 3)));
   EXPECT_EQ(result->counts.entries_in, 3u);
   EXPECT_EQ(result->counts.shadowed, 2u);
@@ -119,13 +120,13 @@ TEST_F(FlushJob, WritesRangeDeletesAndLeavesOutWhatTheyHide) {
                   RangeDeletion("a", "c", 4), Put("b", 5, "new")});
   auto result = Flush({memtable}, {10});
   ASSERT_OK(result);
-  EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
+  EXPECT_THAT(world_.Read({world_.Open(FirstTableOf(*result))}),
               ElementsAre(Put("b", 5, "new"), Put("z", 3, "Z"),
                           RangeDeletion("a", "c", 4)));
   EXPECT_EQ(result->counts.shadowed, 2u);
-  EXPECT_EQ(result->table->range_deletes, 1u);
-  EXPECT_EQ(result->table->smallest.user_key, "a");
-  EXPECT_EQ(result->table->largest.user_key, "z");
+  EXPECT_EQ(FirstTableOf(*result).range_deletes, 1u);
+  EXPECT_EQ(FirstTableOf(*result).smallest.user_key, "a");
+  EXPECT_EQ(FirstTableOf(*result).largest.user_key, "z");
   // A snapshot sees the old values.
   result = Flush({memtable}, {3, 10});
   ASSERT_OK(result);
@@ -135,11 +136,11 @@ TEST_F(FlushJob, WritesRangeDeletesAndLeavesOutWhatTheyHide) {
 TEST_F(FlushJob, ATableWithoutEntriesHasATombstoneInItsRange) {
   const auto result = Flush({MemtableOf({RangeDeletion("a", "c", 4)})}, {10});
   ASSERT_OK(result);
-  ASSERT_TRUE(result->table.has_value());
-  EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
+  ASSERT_EQ(result->edit.added.size(), 1u);
+  EXPECT_THAT(world_.Read({world_.Open(FirstTableOf(*result))}),
               ElementsAre(Tombstone("a", 4), RangeDeletion("a", "c", 4)));
   EXPECT_EQ(result->counts.entries_out, 0u);
-  EXPECT_TRUE(result->table->largest_exclusive);
+  EXPECT_TRUE(FirstTableOf(*result).largest_exclusive);
 }
 
 TEST_F(FlushJob, BeginsAnotherTableWhenTheRangeDeletesNeedTooMuchMemory) {
@@ -149,7 +150,7 @@ TEST_F(FlushJob, BeginsAnotherTableWhenTheRangeDeletesNeedTooMuchMemory) {
                   RangeDeletion("g", "i", 5), Put("z", 6, "Z")});
   auto result = Flush({memtable}, {10});
   ASSERT_OK(result);
-  EXPECT_THAT(result->more_tables, IsEmpty());
+  EXPECT_EQ(result->edit.added.size(), 1u);
   const std::vector<TestEntry> changes = {
       Put("e", 4, "new"), Put("z", 6, "Z"), RangeDeletion("a", "c", 2),
       RangeDeletion("d", "f", 3), RangeDeletion("g", "i", 5)};
@@ -172,7 +173,7 @@ TEST_F(FlushJob, NotesWhichTablesItsRangeDeletesHide) {
   const auto result = Flush({MemtableOf({RangeDeletion("c", "g", 9)})}, {10});
   ASSERT_OK(result);
   EXPECT_THAT(
-      result->table->covers,
+      FirstTableOf(*result).covers,
       ElementsAre(Cover{.begin = "c", .end = "g", .oldest = 9, .newest = 9}));
 }
 
@@ -181,7 +182,7 @@ TEST_F(FlushJob, MergesSeveralMemtables) {
                              MemtableOf({}), MemtableOf({Put("a", 3, "new")})},
                             {10});
   ASSERT_OK(result);
-  EXPECT_THAT(world_.Read({world_.Open(*result->table)}),
+  EXPECT_THAT(world_.Read({world_.Open(FirstTableOf(*result))}),
               ElementsAre(Put("a", 3, "new"), Put("c", 2, "C")));
 }
 
@@ -193,7 +194,7 @@ TEST_F(FlushJob, MakesOneTableHoweverSmallTheTargetIs) {
   }
   const auto result = Flush({MemtableOf(entries)}, {kMaxSequence});
   ASSERT_OK(result);
-  EXPECT_EQ(result->table->entries, entries.size());
+  EXPECT_EQ(FirstTableOf(*result).entries, entries.size());
   EXPECT_EQ(world_.disk().Files().size(), 1u);
 }
 
