@@ -32,8 +32,7 @@ MemtableSealer::MemtableSealer(const DbDeps& deps)
     : deps_(deps),
       memtables_(deps.writes.memtables()),
       log_job_(
-          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
-          deps_.state.cv(),
+          deps_.state, Executor::Priority::kHigh, 1,
           [this] {
             return deps_.logs.next_is_wanted() && deps_.writes.latched().ok();
           },

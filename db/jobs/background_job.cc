@@ -4,15 +4,12 @@
 
 namespace lissom {
 
-BackgroundJob::BackgroundJob(Executor& executor, Executor::Priority priority,
-                             int limit, DbMutex& mu, CondVar& cv,
-                             std::function<bool()> has_work,
+BackgroundJob::BackgroundJob(DbState& state, Executor::Priority priority,
+                             int limit, std::function<bool()> has_work,
                              std::function<void()> run)
-    : executor_(executor),
+    : state_(state),
       priority_(priority),
       limit_(limit),
-      mu_(mu),
-      cv_(cv),
       has_work_(std::move(has_work)),
       run_(std::move(run)) {}
 
@@ -25,12 +22,12 @@ void BackgroundJob::Poke() {
 }
 
 void BackgroundJob::Schedule() {
-  executor_.Schedule(priority_, [this] { RunTask(); });
+  state_.executor().Schedule(priority_, [this] { RunTask(); });
   scheduled_ = true;  // After Schedule, which may throw an exception.
 }
 
 void BackgroundJob::RunTask() {
-  MutexLock lock(mu_);
+  MutexLock lock(state_.mu());
   scheduled_ = false;
   // An executor may have accepted this task and thrown an exception afterwards.
   // Then the run that it was for has begun without it.
@@ -38,7 +35,7 @@ void BackgroundJob::RunTask() {
 }
 
 void BackgroundJob::RunHere() {
-  MutexLock lock(mu_);
+  MutexLock lock(state_.mu());
   if (!scheduled_ && running_ < limit_) Run();
 }
 
@@ -47,7 +44,7 @@ void BackgroundJob::Run() {
     ++running_;
     try {
       if (!stopped_ && has_work_()) {
-        MutexUnlock unlock(mu_);
+        MutexUnlock unlock(state_.mu());
         run_();
       }
     } catch (...) {
@@ -65,7 +62,7 @@ void BackgroundJob::Run() {
     } catch (...) {
       // If `has_work` has failed, the next Poke asks it again.
     }
-    cv_.SignalAll();
+    state_.SignalAll();
   }
 }
 

@@ -14,18 +14,17 @@
 
 #include <functional>
 
-#include "db/db_mutex.h"
+#include "db/jobs/db_state.h"
 #include "lissom/executor.h"
 
 namespace lissom {
 
 class BackgroundJob {
  public:
-  // `has_work` is called with `mu` held, `run` without it. `cv` is signalled
-  // after every run.
-  BackgroundJob(Executor& executor, Executor::Priority priority, int limit,
-                DbMutex& mu, CondVar& cv, std::function<bool()> has_work,
-                std::function<void()> run);
+  // `has_work` is called with the mutex of `state` held, `run` without it. Its
+  // condition variable is signalled after every run.
+  BackgroundJob(DbState& state, Executor::Priority priority, int limit,
+                std::function<bool()> has_work, std::function<void()> run);
 
   // Runs on the calling thread if there is work, unless a run is scheduled or
   // the limit is reached: those runs will see the work, too. For a caller that
@@ -47,11 +46,9 @@ class BackgroundJob {
   void RunTask();
   void Run() LISSOM_DB_LOCKED;
 
-  Executor& executor_;
+  DbState& state_;
   const Executor::Priority priority_;
   const int limit_;
-  DbMutex& mu_;
-  CondVar& cv_;
   const std::function<bool()> has_work_;
   const std::function<void()> run_;
   bool scheduled_ ABSL_GUARDED_BY(db_mutex) = false;  // And has not begun.

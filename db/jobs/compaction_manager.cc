@@ -23,9 +23,8 @@ CompactionManager::CompactionManager(const DbDeps& deps)
       max_parts_(deps_.options.max_subcompactions),
       agenda_(deps_.versions, deps_.families),
       job_(
-          deps_.executor, Executor::Priority::kLow,
-          std::max(1, deps_.options.max_background_jobs - 1), deps_.mu,
-          deps_.state.cv(),
+          deps_.state, Executor::Priority::kLow,
+          std::max(1, deps_.options.max_background_jobs - 1),
           [this] {
             deps_.mu.AssertHeld();
             return !absl::IsFailedPrecondition(deps_.writes.latched()) &&

@@ -60,6 +60,7 @@ class DbState {
   // made.
   void SetOwner(std::weak_ptr<const void> owner) { owner_ = std::move(owner); }
 
+  Executor& executor() { return executor_; }
   DbMutex& mu() { return mu_; }
   // Signalled when a job or an edit has ended, when there is room for writes
   // again, when files were removed, when writes are refused, and when the

@@ -41,8 +41,7 @@ FileCleaner::FileCleaner(const DbDeps& deps)
                     },
                 .hold = deps_.hold}),
       job_(
-          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
-          deps_.state.cv(),
+          deps_.state, Executor::Priority::kHigh, 1,
           [this] {
             deps_.mu.AssertHeld();
             return served_requests_ != requests_ || is_retry_due_;

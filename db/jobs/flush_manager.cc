@@ -53,8 +53,7 @@ FlushManager::FlushManager(const DbDeps& deps)
       max_threads_(static_cast<size_t>(
           std::max(1, deps_.options.max_background_jobs / 2))),
       job_(
-          deps_.executor, Executor::Priority::kHigh, 1, deps_.mu,
-          deps_.state.cv(),
+          deps_.state, Executor::Priority::kHigh, 1,
           [this] {
             deps_.mu.AssertHeld();
             return !queue_.empty() &&

@@ -73,19 +73,15 @@ class BackgroundJobTest : public ::testing::Test {
   bool RunOne() { return executor_.queue.RunOne(); }
 
   RefusingExecutor executor_;
-  DbMutex mu_;
-  CondVar cv_;
+  const std::shared_ptr<Clock> clock_ = Clock::System();
+  DbState state_{executor_, *clock_};
+  DbMutex& mu_ = state_.mu();
   int work_ = 0;
   int runs_ = 0;
   bool ask_throws_ = false;
   std::function<void()> during_;
-  BackgroundJob job_{executor_,
-                     Executor::Priority::kHigh,
-                     1,
-                     mu_,
-                     cv_,
-                     [this] { return HasWork(); },
-                     [this] { Run(); }};
+  BackgroundJob job_{state_, Executor::Priority::kHigh, 1,
+                     [this] { return HasWork(); }, [this] { Run(); }};
 };
 
 TEST_F(BackgroundJobTest, WithoutWorkStartsNothing) {
@@ -266,12 +262,13 @@ TEST_F(BackgroundJobTest, DoesNotRunHereBesideAnotherRun) {
 TEST(BackgroundJob, WakesWhoeverWaitsForIt) {
   const std::shared_ptr<Executor> pool = Executor::NewThreadPool();
   ASSERT_NE(pool, nullptr);
-  DbMutex mu;
-  CondVar cv;
+  const std::shared_ptr<Clock> clock = Clock::System();
+  DbState state(*pool, *clock);
+  DbMutex& mu = state.mu();
   uint64_t work = 0;
   std::atomic<int> running{0};
   BackgroundJob job(
-      *pool, Executor::Priority::kLow, 1, mu, cv,
+      state, Executor::Priority::kLow, 1,
       [&] {
         mu.AssertHeld();
         return work > 0;
@@ -289,13 +286,13 @@ TEST(BackgroundJob, WakesWhoeverWaitsForIt) {
     work += 3;
     job.Poke();
     if (i % 2 == 0) job.Poke();
-    Await(*pool, mu, cv, [&] {
+    state.Await([&] {
       mu.AssertHeld();
       return work == 0;
     });
   }
   job.Stop();
-  Await(*pool, mu, cv, [&] {
+  state.Await([&] {
     mu.AssertHeld();
     return job.idle();
   });
