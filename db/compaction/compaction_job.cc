@@ -451,9 +451,7 @@ class Merge {
     const CompactionPlan& plan = input_.plan;
     const TableSource& source = deps_.source;
     const auto older_snapshots = [&entries, &all = input_.snapshots] {
-      const auto oldest_reader =
-          std::ranges::lower_bound(all, entries.key().sequence());
-      return static_cast<size_t>(oldest_reader - all.begin());
+      return SnapshotsBefore(entries.key().sequence(), all);
     };
     const ThreadPool::Callback callback;
     return factory->Create(BindingFilterContext{

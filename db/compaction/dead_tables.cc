@@ -7,6 +7,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "db/output/covers.h"
+#include "util/excess.h"
 
 namespace lissom {
 namespace {
@@ -215,9 +216,8 @@ ExpiryTime ExpiryDueAt(const TableMetadata& table) {
   // within a quarter of the time that the table has lived by then.
   constexpr uint64_t kMicrosPerSecond = 1'000'000;
   const uint64_t seconds = due / kMicrosPerSecond;
-  const uint64_t age = table.creation_time == 0
-                           ? 0
-                           : seconds - std::min(seconds, table.creation_time);
+  const uint64_t age =
+      table.creation_time == 0 ? 0 : Excess(seconds, table.creation_time);
   return table.last_expiry - due <= age * kMicrosPerSecond / 4
              ? table.last_expiry
              : due;

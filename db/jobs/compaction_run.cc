@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
@@ -25,6 +24,7 @@
 #include "util/guarded.h"
 #include "util/memory/block_cache.h"
 #include "util/memory/compression.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/sync_point.h"
 
@@ -389,15 +389,12 @@ class CompactionManager::Run {
          .entries_out = counts.entries_out,
          .entries_dropped = counts.entries_in - counts.entries_out,
          .time = time});
-    Quietly([&] {
-      if (counts.not_filtered == 0) return;
-      deps_.options.info_log->Log(
-          LogLevel::kInfo,
-          absl::StrCat("job ", event_.job,
-                       " did not apply the compaction filter to ",
-                       counts.not_filtered,
-                       " values, because a snapshot still sees them"));
-    });
+    if (counts.not_filtered > 0) {
+      LogQuietly(*deps_.options.info_log, LogLevel::kInfo, "job ", event_.job,
+                 " did not apply the compaction filter to ",
+                 counts.not_filtered,
+                 " values, because a snapshot still sees them");
+    }
     for (const VersionEdit::NewTable& added : outputs)
       deps_.output.TellOfTable(added, event_.job, *family_);
   }

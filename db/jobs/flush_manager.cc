@@ -272,14 +272,12 @@ absl::Status FlushManager::Apply(VersionEdit& edit,
     // was lost.
     edit.needs_proof = true;
   }
-  const DbState::Editing editing(deps_.state, StallCause::kManifest);
-  return deps_.versions.Apply(edit);
+  return deps_.output.Apply(edit);
 }
 
 absl::Status FlushManager::SyncNames(const VersionEdit& edit) {
   if (edit.added.empty()) return absl::OkStatus();
-  const TableSource& source = deps_.families.default_keyspace().source();
-  return source.file_system->SyncDirectory(source.directory);
+  return deps_.source.file_system->SyncDirectory(deps_.source.directory);
 }
 
 absl::Status FlushManager::FlushToTable(Flushing& flushing) {

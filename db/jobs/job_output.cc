@@ -9,6 +9,7 @@
 #include "lissom/rate_limiter.h"
 #include "util/guarded.h"
 #include "util/memory/compression.h"
+#include "util/quiet_log.h"
 #include "util/threads/thread_pool.h"
 
 namespace lissom {
@@ -119,11 +120,9 @@ absl::StatusOr<uint64_t> JobOutput::MayAppend(
       return absl::OkStatus();
     });
     if (!status.ok() && !limiter_threw_.exchange(true)) {
-      Quietly([&] {
-        deps_.options.info_log->Log(
-            LogLevel::kError,
-            "the rate limiter threw an exception: that request is not limited");
-      });
+      LogQuietly(
+          *deps_.options.info_log, LogLevel::kError,
+          "the rate limiter threw an exception: that request is not limited");
     }
     deps_.metrics.Add(Counter::kRateLimitWaitMicros,
                       static_cast<uint64_t>(absl::ToInt64Microseconds(
