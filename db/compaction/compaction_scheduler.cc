@@ -292,8 +292,7 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
 
 void CompactionScheduler::Cancel(const ManualCompaction& request) {
   for (const auto& there : requests_) {
-    if (there.get() != &request) continue;
-    there->Stop(StoppedError());
+    if (there.get() == &request) there->Stop(StoppedError());
   }
   std::erase_if(requests_, [](const auto& there) { return there->done(); });
 }

@@ -152,7 +152,7 @@ absl::StatusOr<Options> Tuner::Changed(const Family& family,
 void Tuner::Apply(const Family& family, Options options) {
   if (options.max_space_bytes != deps_.space.limit()) {
     deps_.space.set_limit(options.max_space_bytes);
-    // If there is a limit, NoteOptions sets the pressure again.
+    // If there is a limit, NoteShape sets the pressure again.
     deps_.state.throttle().Set(StallCause::kSpaceLimit, 0);
   }
   family_manager_.set_max_total_wal_size(options.max_total_wal_size);
@@ -160,7 +160,9 @@ void Tuner::Apply(const Family& family, Options options) {
   family.keyspace().SetOptions(
       std::move(static_cast<ColumnFamilyOptions&>(options)));
   deps_.writes.NeedRoom();
-  deps_.compactions.NoteOptions(family.id);
+  deps_.compactions.LookAgainAt(family.id);
+  deps_.compactions.NoteSpace();  // The limit of disk space may have changed.
+  deps_.compactions.NoteShape();
   is_copy_stale_ = true;
   deps_.state.SignalAll();  // Writers may wait at a limit that is gone.
 }

@@ -163,11 +163,12 @@ void CompactionAgenda::VisitStrained(Strain strain, VisitUntil visit) const {
   }
 }
 
-void CompactionAgenda::ForEachBusy(Visit visit) {
+void CompactionAgenda::ForEachBusy(
+    absl::FunctionRef<void(CompactionScheduler&)> visit) {
   for (auto id = busy_.begin(); id != busy_.end();) {
     const std::shared_ptr<Family>& family = families_.FindShared(*id);
     if (family != nullptr && IsBusy(*family)) {
-      visit(family);
+      visit(family->keyspace().compactions());
       ++id;
     } else {
       id = busy_.erase(id);

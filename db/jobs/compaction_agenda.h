@@ -44,7 +44,6 @@ enum class Strain : uint8_t {
 class CompactionAgenda {
  public:
   using Conditions = CompactionScheduler::Conditions;
-  using Visit = absl::FunctionRef<void(const std::shared_ptr<Family>&)>;
   using VisitUntil = absl::FunctionRef<bool(const std::shared_ptr<Family>&)>;
 
   CompactionAgenda(VersionSet& versions, const FamilyRegistry& families)
@@ -74,7 +73,8 @@ class CompactionAgenda {
   // `visit` returns. `visit` must call neither of the two.
   void VisitStrained(Strain strain, VisitUntil visit) const LISSOM_DB_LOCKED;
   // Throws only the exceptions of `visit`, which must not use this object.
-  void ForEachBusy(Visit visit) LISSOM_DB_LOCKED;
+  void ForEachBusy(absl::FunctionRef<void(CompactionScheduler&)> visit)
+      LISSOM_DB_LOCKED;
 
  private:
   // Ids of families, each with a rank. Those with equal ranks are in the order

@@ -32,10 +32,10 @@ CompactionManager::CompactionManager(const DbDeps& deps)
           },
           [this] { RunJob(); }) {}
 
-CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
+CompactionConditions CompactionManager::CurrentConditions() {
   std::vector<SequenceNumber> snapshots = deps_.snapshots.ForJob();
   const SequenceNumber oldest = snapshots.front();
-  CompactionScheduler::Conditions conditions = {
+  CompactionConditions conditions = {
       .now = deps_.options.clock->Monotonic(),
       .wall = deps_.options.clock->Now(),
       .oldest_snapshot = oldest,
@@ -58,8 +58,7 @@ CompactionScheduler::Conditions CompactionManager::CurrentConditions() {
   if (waiters_ > 0)
     rewrites_until_ = std::min(rewrites_until_, conditions.wall);
   conditions.rewrites_until = rewrites_until_;
-  agenda_.ForEachBusy([&conditions](const auto& family) LISSOM_DB_LOCKED {
-    const CompactionScheduler& compactions = family->keyspace().compactions();
+  agenda_.ForEachBusy([&conditions](const CompactionScheduler& compactions) {
     conditions.running += compactions.running();
     conditions.running_budget += compactions.running_budget();
   });
@@ -101,7 +100,7 @@ void CompactionManager::NoteIdle(SequenceNumber sequence) {
 }
 
 bool CompactionManager::LeavesSpaceForCopy(uint64_t bytes) {
-  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  const CompactionConditions conditions = CurrentConditions();
   return conditions.running == 0 ||
          conditions.running_budget <=
              Excess(conditions.space.max_budget, bytes);
@@ -122,13 +121,11 @@ void CompactionManager::EndCopy(uint64_t unwritten_bytes) {
 
 // Plans of any family may have waited for its disk space.
 void CompactionManager::NotePlanEnded() {
-  agenda_.ForEachBusy([](const auto& family) LISSOM_DB_LOCKED {
-    family->keyspace().compactions().NotePlanEnded();
-  });
+  agenda_.ForEachBusy([](auto& compactions) { compactions.NotePlanEnded(); });
 }
 
 bool CompactionManager::IsDue() {
-  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  const CompactionConditions conditions = CurrentConditions();
   return agenda_.Search(conditions, [&conditions](
                                         Family& family) LISSOM_DB_LOCKED {
     Keyspace& keyspace = family.keyspace();
@@ -145,23 +142,22 @@ bool CompactionManager::IsPending() {
 
 absl::Status CompactionManager::LastError() {
   absl::Status error;
-  agenda_.ForEachBusy([&error](const auto& family) LISSOM_DB_LOCKED {
-    if (error.ok()) error = family->keyspace().compactions().error();
+  agenda_.ForEachBusy([&error](const CompactionScheduler& compactions) {
+    if (error.ok()) error = compactions.error();
   });
   return CopyForThread(error);
 }
 
 bool CompactionManager::Compacting() {
   bool has_begun = job_.scheduled();
-  agenda_.ForEachBusy([&has_begun](const auto& family) LISSOM_DB_LOCKED {
-    const CompactionScheduler& compactions = family->keyspace().compactions();
+  agenda_.ForEachBusy([&has_begun](const CompactionScheduler& compactions) {
     has_begun |= compactions.running() > 0 || compactions.waits_for_space();
   });
   return has_begun || (deps_.writes.latched().ok() && IsDue());
 }
 
-bool CompactionManager::Compacting(
-    Keyspace& keyspace, const CompactionScheduler::Conditions& conditions) {
+bool CompactionManager::Compacting(Keyspace& keyspace,
+                                   const CompactionConditions& conditions) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 || compactions.waits_for_space() ||
          (deps_.writes.latched().ok() &&
@@ -172,8 +168,8 @@ bool CompactionManager::Compacting(
 // (Backpressure then keeps puts to this family out of the queue.) If the last
 // one has failed, the next attempt may have to wait for the compactions of
 // other families, and fail again. Deletes would wait for that.
-bool CompactionManager::WritesWaitFor(
-    Keyspace& keyspace, const CompactionScheduler::Conditions& conditions) {
+bool CompactionManager::WritesWaitFor(Keyspace& keyspace,
+                                      const CompactionConditions& conditions) {
   const CompactionScheduler& compactions = keyspace.compactions();
   return compactions.running() > 0 ||
          ((compactions.error().ok() || conditions.running == 0) &&
@@ -190,21 +186,13 @@ bool CompactionManager::TryPoke() {
 }
 
 void CompactionManager::NoteSpace() {
-  agenda_.ForEachBusy([](const auto& family) LISSOM_DB_LOCKED {
-    family->keyspace().compactions().NoteSpace();
-  });
+  agenda_.ForEachBusy([](auto& compactions) { compactions.NoteSpace(); });
   TryPoke();
 }
 
 void CompactionManager::PokeAll() {
   agenda_.AddAll();
   job_.Poke();
-}
-
-void CompactionManager::NoteOptions(uint32_t family) {
-  LookAgainAt(family);
-  NoteSpace();
-  NoteShape();
 }
 
 void CompactionManager::CompactAfterTask() {
@@ -234,7 +222,7 @@ void CompactionManager::NoteShapeUnlessClosing() {
 // When a snapshot ends, or when tables reach the age of `ttl`, compactions
 // become due though no table has changed. This makes both call NoteShape.
 void CompactionManager::AwaitWhatMakesDue() {
-  const CompactionScheduler::Conditions conditions = CurrentConditions();
+  const CompactionConditions conditions = CurrentConditions();
   const PickAgain again = agenda_.WhenToPickAgain(conditions);
   deps_.snapshots.CallWhenOldest(
       again.snapshot,

@@ -60,9 +60,6 @@ class CompactionManager {
   // The family may have work although its tables are the same: the next
   // NoteShape asks it. Throws no exception.
   void LookAgainAt(uint32_t family) LISSOM_DB_LOCKED { agenda_.Add(family); }
-  // The options of the family, or the limit of disk space, have changed. Throws
-  // no exception.
-  void NoteOptions(uint32_t family) LISSOM_DB_LOCKED;
   // max_subcompactions, for the compactions that begin from now on.
   int max_parts() const LISSOM_DB_LOCKED { return max_parts_; }
   void set_max_parts(int parts) LISSOM_DB_LOCKED { max_parts_ = parts; }
@@ -73,7 +70,7 @@ class CompactionManager {
     agenda_.VisitStrained(strain, visit);
   }
   // What the schedulers of all column families need to know of the database.
-  CompactionScheduler::Conditions CurrentConditions() LISSOM_DB_LOCKED;
+  CompactionConditions CurrentConditions() LISSOM_DB_LOCKED;
   CompactionSpace SpaceForCompactions() LISSOM_DB_LOCKED;
   // DiskSpace::sizes, with those that only the mutex gives.
   SpaceSizes Sizes() LISSOM_DB_LOCKED;
@@ -102,13 +99,11 @@ class CompactionManager {
   bool Compacting() LISSOM_DB_LOCKED;
   // The same for one column family.
   bool Compacting(Keyspace& keyspace,
-                  const CompactionScheduler::Conditions& conditions)
-      LISSOM_DB_LOCKED;
+                  const CompactionConditions& conditions) LISSOM_DB_LOCKED;
   // The keyspace has reached a limit at which writes stop, or become slower. Do
   // they have to wait for its compactions?
   bool WritesWaitFor(Keyspace& keyspace,
-                     const CompactionScheduler::Conditions& conditions)
-      LISSOM_DB_LOCKED;
+                     const CompactionConditions& conditions) LISSOM_DB_LOCKED;
   // The last error of a compaction that no later success has removed.
   absl::Status LastError() LISSOM_DB_LOCKED;
   BackgroundJob& job() { return job_; }

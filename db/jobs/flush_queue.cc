@@ -32,7 +32,7 @@ void FlushQueue::NoteLog(const LogBegin& log) { logs_.push_back(log); }
 void FlushQueue::NoteFlushed(SequenceNumber sequence) {
   for (; !IsFlushedThrough(sequence); seals_.erase(seals_.begin())) {
     // A reused WAL is now needed only for the changes after this seal.
-    const LogBegin& next_log = oldest().next_log;
+    const LogBegin& next_log = seals_.front().next_log;
     if (next_log.number == logs_.front().number) logs_.front() = next_log;
   }
   ++flushes_;

@@ -66,12 +66,10 @@ class FlushQueue {
   bool empty() const LISSOM_DB_LOCKED { return seals_.empty(); }
   // Must the next seal wait, because each one keeps a log?
   bool is_full() const LISSOM_DB_LOCKED { return seals_.size() >= kMaxLogs; }
-  // The next one to flush. Requires: !empty().
-  const Seal& oldest() const LISSOM_DB_LOCKED { return seals_.front(); }
   const std::vector<Seal>& seals() const LISSOM_DB_LOCKED { return seals_; }
   // Are all memtables flushed that were sealed at `sequence` or before?
   bool IsFlushedThrough(SequenceNumber sequence) const LISSOM_DB_LOCKED {
-    return empty() || oldest().next_log.after > sequence;
+    return empty() || seals_.front().next_log.after > sequence;
   }
   size_t sealed_bytes() const LISSOM_DB_LOCKED;
   // Increases with each NoteFlushed and NoteRestart.
