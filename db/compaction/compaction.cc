@@ -154,7 +154,8 @@ uint64_t CompactionPlan::input_bytes() const {
 }
 
 uint64_t CompactionPlan::input_entries() const {
-  return TotalEntries(inputs) + TotalEntries(overlapping);
+  return SumOf(inputs, &TableMetadata::entries) +
+         SumOf(overlapping, &TableMetadata::entries);
 }
 
 uint64_t CompactionPlan::moved_blob_bytes() const {

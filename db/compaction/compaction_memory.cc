@@ -56,8 +56,7 @@ size_t BufferBytes(const CompactionPlan& plan,
       DictionarySampleBytes(CompressionOf(options, plan.output_level));
   uint64_t readahead = 0;
   for (const auto& [level, run] : plan.runs()) {
-    readahead += std::min<uint64_t>(plan.readahead_bytes,
-                                    TotalBytes({run.begin(), run.end()}));
+    readahead += std::min<uint64_t>(plan.readahead_bytes, TotalBytes(run));
   }
   if (!plan.shortcuts.empty()) {  // They read and write one more level.
     readahead += plan.readahead_bytes;

@@ -13,11 +13,8 @@ namespace {
 // Returns the min budget with which the plan can run. Each step then merges one
 // table of the output level.
 uint64_t LeastBudget(const CompactionPlan& plan) {
-  uint64_t largest = 0;
-  for (const auto& table : plan.overlapping) {
-    largest = std::max(largest, table->meta().size);
-  }
-  return TotalBytes(plan.inputs) + plan.moved_blob_bytes() + largest;
+  return TotalBytes(plan.inputs) + plan.moved_blob_bytes() +
+         MaxOf(plan.overlapping, &TableMetadata::size);
 }
 
 // Returns the bytes that the plan writes if each of its tombstones hides one of

@@ -15,10 +15,8 @@ using Reason = CompactionPlan::Reason;
 
 uint64_t LargestOf(const Version& version, uint64_t TableMetadata::*field) {
   uint64_t largest = 0;
-  for (const auto& level : version.summaries()) {
-    for (const auto& table : level->tables)
-      largest = std::max(largest, table->meta().*field);
-  }
+  for (const auto& level : version.summaries())
+    largest = std::max(largest, MaxOf(level->tables, field));
   return largest;
 }
 
@@ -173,7 +171,7 @@ MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
     plan = maker.Stay(Reason::kManual, level_, FirstChunk(maker, rest));
   } else if (plan = maker.Down(Reason::kManual, level_, {rest[0]});
              plan.moves()) {
-    maker.WidenMove(plan, TotalWeight(rest));
+    maker.WidenMove(plan, SumOf(rest, &TableMetadata::weight));
   } else {
     plan = maker.Down(Reason::kManual, level_, FirstChunk(maker, rest));
   }

@@ -49,22 +49,14 @@ bool SharesKeys(const KeyOrder& order, const KeySpan& a, const KeySpan& b) {
          order.CompareUser(b.begin, a.end) < (a.end_exclusive ? 0 : 1);
 }
 
-uint64_t TotalBytes(const Version::Level& tables) {
-  uint64_t bytes = 0;
-  for (const auto& table : tables) bytes += table->meta().size;
-  return bytes;
+uint64_t MaxOf(Version::Tables tables, uint64_t TableMetadata::*member) {
+  uint64_t max = 0;
+  for (const auto& table : tables) max = std::max(max, table->meta().*member);
+  return max;
 }
 
-uint64_t TotalEntries(const Version::Level& tables) {
-  uint64_t entries = 0;
-  for (const auto& table : tables) entries += table->meta().entries;
-  return entries;
-}
-
-uint64_t TotalWeight(const Version::Level& tables) {
-  uint64_t weight = 0;
-  for (const auto& table : tables) weight += table->meta().weight();
-  return weight;
+uint64_t TotalBytes(Version::Tables tables) {
+  return SumOf(tables, &TableMetadata::size);
 }
 
 void Claims::Add(const CompactionPlan& plan) {
@@ -308,9 +300,7 @@ bool PlanMaker::MayMove(const TableMetadata& table,
   if (output_level == kLastLevel) {
     return options_.compaction_filter_factory == nullptr;
   }
-  const Version::Level grandparents =
-      version_->Overlapping(output_level + 1, SpanOf(table));
-  return TotalBytes(grandparents) <=
+  return TotalBytes(version_->Overlapping(output_level + 1, SpanOf(table))) <=
          MaxGrandparentBytes(options_.target_file_size_base);
 }
 
@@ -319,7 +309,7 @@ void PlanMaker::WidenMove(CompactionPlan& plan, uint64_t most_bytes) const {
   const Version::Level& tables = version_->level(plan.start_level);
   const auto at = std::find(tables.begin(), tables.end(), plan.inputs[0]);
   LISSOM_DCHECK(at != tables.end());
-  uint64_t bytes = TotalWeight(plan.inputs);
+  uint64_t bytes = SumOf(plan.inputs, &TableMetadata::weight);
   // Below level 0, add the tables with the next keys. In level 0, add the next
   // newer tables, because the older ones were already considered.
   const ptrdiff_t step = plan.start_level == 0 ? -1 : 1;

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
@@ -41,9 +42,15 @@ uint64_t BytesWithin(const Version& version, int level, std::string_view begin,
 // Do the two ranges overlap?
 bool SharesKeys(const KeyOrder& order, const KeySpan& a, const KeySpan& b);
 
-uint64_t TotalBytes(const Version::Level& tables);
-uint64_t TotalEntries(const Version::Level& tables);
-uint64_t TotalWeight(const Version::Level& tables);  // TableMetadata::weight.
+// These return the sum and the maximum of a member of TableMetadata, which may
+// be a function. Without tables both are 0.
+uint64_t SumOf(Version::Tables tables, auto member) {
+  uint64_t sum = 0;
+  for (const auto& table : tables) sum += std::invoke(member, table->meta());
+  return sum;
+}
+uint64_t MaxOf(Version::Tables tables, uint64_t TableMetadata::*member);
+uint64_t TotalBytes(Version::Tables tables);
 
 // Merges within level 0 and merges of small tables should write one table. But
 // too many range deletes divide it (kMaxTableRangeBytes), and then the same

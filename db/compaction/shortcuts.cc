@@ -90,7 +90,7 @@ bool MayHaveShortcuts(const PlanMaker& maker, const CompactionPlan& plan) {
 // Returns the bytes that the inputs will have in the base level, which may be
 // compressed in another way.
 double ArrivingBytes(const CompactionPlan& plan) {
-  const uint64_t entries = TotalEntries(plan.overlapping);
+  const uint64_t entries = SumOf(plan.overlapping, &TableMetadata::entries);
   const double in_proportion =
       static_cast<double>(plan.input_entries() - entries) *
       static_cast<double>(TotalBytes(plan.overlapping)) /

@@ -124,13 +124,10 @@ uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
   // A queue lies in one or two tables. Their bytes do not count, because its
   // reads also pay for the hidden values, and for a slow machine.
   if (plan.reason == CompactionPlan::Reason::kTombstones) {
-    uint64_t largest = 0;
-    for (const auto& each : tables)
-      largest = std::max(largest, each->meta().size);
-    bytes = Excess(bytes, 2 * largest);
+    bytes = Excess(bytes, 2 * MaxOf(tables, &TableMetadata::size));
     slowdown = std::max(1.0, slowdown / 4);
   }
-  return TimeOfMerging(TotalEntries(tables), bytes, slowdown);
+  return TimeOfMerging(SumOf(tables, &TableMetadata::entries), bytes, slowdown);
 }
 
 MaybePlan PlanForTombstones(const PlanSearch& search, int level,

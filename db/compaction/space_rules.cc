@@ -63,8 +63,9 @@ double ReclaimedPerByte(const PlanSearch& search, int level,
     uint64_t bytes = TotalBytes(older);
     if (n == level || std::exchange(is_next, false)) written += bytes;
     for (const auto& each : older) bytes += each->meta().blob_bytes;
-    hidden += std::min(static_cast<double>(bytes),
-                       hiding * ratio(bytes, TotalEntries(older)));
+    hidden +=
+        std::min(static_cast<double>(bytes),
+                 hiding * ratio(bytes, SumOf(older, &TableMetadata::entries)));
   }
   if (goes_down && !search.Waits(table)) {
     hidden =

@@ -11,13 +11,6 @@
 namespace lissom {
 namespace {
 
-uint64_t CompactedBytes(const CompactionPlan& plan) {
-  uint64_t bytes = 0;
-  for (const auto& table : plan.tables())
-    bytes += table->meta().compacted_bytes;
-  return bytes;
-}
-
 // Returns the tables of `level` that have the numbers of `tables`.
 Version::Level SameTablesIn(Version::Level level,
                             const Version::Level& tables) {
@@ -74,19 +67,22 @@ uint64_t StepBytes(const CompactionPlan& step,
       options.target_file_size_base,
       std::min<uint64_t>(options.write_buffer_size.value_or(0),
                          kMaxFlushBytes));
-  return TotalWeight(step.tables()) / 6 > quarter ? 4 * quarter : UINT64_MAX;
+  return SumOf(step.tables(), &TableMetadata::weight) / 6 > quarter
+             ? 4 * quarter
+             : UINT64_MAX;
 }
 
 void DropStep(CompactionPlan& plan, std::string end,
               std::shared_ptr<const Version> version) {
   if (!plan.shortcuts.empty() && plan.shortcuts.front().begin == plan.begin)
     plan.shortcuts.erase(plan.shortcuts.begin());
-  const uint64_t dead_before = CompactedBytes(plan);
+  const uint64_t dead_before =
+      SumOf(plan.tables(), &TableMetadata::compacted_bytes);
   plan.inputs = SameTablesIn(version->level(plan.start_level), plan.inputs);
   plan.overlapping =
       SameTablesIn(version->level(plan.output_level), plan.overlapping);
   // What the step has written in place of these bytes has used up the budget.
-  const uint64_t dead = CompactedBytes(plan);
+  const uint64_t dead = SumOf(plan.tables(), &TableMetadata::compacted_bytes);
   if (plan.budget != UINT64_MAX)
     plan.budget = Excess(plan.budget + dead_before, dead);
   plan.begin = std::move(end);
