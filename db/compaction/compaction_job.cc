@@ -265,22 +265,21 @@ class Merge {
   // Merges one part. Call it once for each part, from any thread. The part that
   // ends the step leaves its last table open.
   absl::Status Run(size_t index, const std::atomic<bool>& stop) {
-    const CompactionPlan& plan = input_.plan;
     Part& state = parts_[index];
     const bool is_last = index == cuts_.size();
-    const bool copies = CopiesValues(plan, options_);
+    const bool copies = CopiesValues(plan_, options_);
     const std::unique_ptr<InternalIterator> entries =
-        NewInputIterator(plan, copies);
+        NewInputIterator(plan_, copies);
     const std::unique_ptr<CompactionFilter> user_filter =
         NewUserFilter(*entries);
     const auto& factory = input_.options.compaction_filter_factory;
     const bool filters_all = factory != nullptr && factory->IgnoresSnapshots();
-    CopyGuard guard(plan, *entries, user_filter.get());
-    state.read.resize(plan.runs().size());
+    CopyGuard guard(plan_, *entries, user_filter.get());
+    state.read.resize(plan_.runs().size());
     PartInput part = {
         .entries = *entries,
         .begin = std::nullopt,
-        .end = plan.end,
+        .end = plan_.end,
         .cancelled =
             [&] {
               return stop.load(std::memory_order_relaxed) || GivesUp(state);
@@ -294,18 +293,18 @@ class Merge {
         .keeps_compressed = copies,
         .early_end = [&] { return EarlyEndOf(state, is_last); },
         // The next step needs an input.
-        .last_early_end = RangeOf(plan.version->order(), plan.inputs).end,
+        .last_early_end = RangeOf(plan_.version->order(), plan_.inputs).end,
         .sources = state.read};
     if (index > 0) part.begin = cuts_[index - 1];
     if (!is_last) part.end = cuts_[index];
     RangeDeleteStream::Options ranges = {
         .snapshots = input_.snapshots, .begin = part.begin, .end = part.end};
-    state.all_ranges = NewInputRangeDeletes(plan, ranges);
+    state.all_ranges = NewInputRangeDeletes(plan_, ranges);
     // A merge within level 0 does not include all older tables, so it must keep
     // the tombstones and range deletes.
-    DeeperLevels deeper(plan.version, plan.output_level);
+    DeeperLevels deeper(plan_.version, plan_.output_level);
     EntryFilter::MayLieDeeper may_hold;
-    if (plan.output_level > 0) {
+    if (plan_.output_level > 0) {
       may_hold = [&deeper](std::string_view key) {
         return deeper.MayHold(key);
       };
@@ -313,8 +312,8 @@ class Merge {
         return deeper.MayMeet(keys);
       };
     }
-    state.kept_ranges = NewInputRangeDeletes(plan, ranges);
-    EntryFilter filter(plan.version->order(), input_.snapshots, may_hold,
+    state.kept_ranges = NewInputRangeDeletes(plan_, ranges);
+    EntryFilter filter(plan_.version->order(), input_.snapshots, may_hold,
                        state.all_ranges.get());
     OutputOptions options = OptionsOf(part);
     options.range_deletes = state.kept_ranges.get();
@@ -336,7 +335,7 @@ class Merge {
   // The work of later parts would be lost, and a shortcut cannot be continued.
   EarlyEnd EarlyEndOf(const Part& part, bool is_last) const {
     if (part.is_cancelled) return EarlyEnd::kAtNextKey;
-    if (!is_last || input_.step_bytes == 0 || input_.plan.passed > 0)
+    if (!is_last || input_.step_bytes == 0 || plan_.passed > 0)
       return EarlyEnd::kNo;
     if (input_.should_pause != nullptr && input_.should_pause())
       return EarlyEnd::kAtNextKey;
@@ -347,10 +346,10 @@ class Merge {
   }
 
   StepNotes NotesFor(const EndLimit& end) const {
-    const Version& version = *input_.plan.version;
+    const Version& version = *plan_.version;
     StepNotes notes;
     if (options_.replaces.empty()) return notes;
-    for (const auto& table : input_.plan.tables()) {
+    for (const auto& table : plan_.tables()) {
       const int order = version.order().CompareUser(
           table->meta().smallest.user_key, end.user_key);
       if (order >= (end.inclusive ? 1 : 0))
@@ -367,16 +366,15 @@ class Merge {
   // Ends the step in the first part that has ended early, or else in the last
   // one. The result is durable then. Call it after all parts have ended.
   absl::StatusOr<CompactionResult> Finish() {
-    const CompactionPlan& plan = input_.plan;
     CompactionResult result;
     for (size_t i = 0; i < parts_.size(); ++i) {
       LISSOM_RETURN_IF_ERROR(parts_[i].status);
       result.end = parts_[i].result.early_end;
       if (result.end.has_value()) parts_.resize(i + 1);
     }
-    if (!result.end.has_value()) result.end = plan.end;
+    if (!result.end.has_value()) result.end = plan_.end;
     size_t source = 0;
-    for (const auto& [level, run] : plan.runs()) {
+    for (const auto& [level, run] : plan_.runs()) {
       SourceCounts read;
       for (const Part& part : parts_) read.Add(part.read[source]);
       LISSOM_RETURN_IF_ERROR(RemoveMerged(deps_.source.order, level, run,
@@ -387,7 +385,7 @@ class Merge {
     for (const auto& rest : added) left_.push_back(PartialTableOf(rest.table));
     // Older releases must reject the step even if it has cut no table.
     if (result.end.has_value() && left_.empty())
-      left_.push_back(PartialTableOf(plan.inputs.back()->meta()));
+      left_.push_back(PartialTableOf(plan_.inputs.back()->meta()));
     LISSOM_RETURN_IF_ERROR(parts_.back().FinishTables());
     for (Part& part : parts_) {
       result.counts.Add(part.result.counts);
@@ -401,7 +399,7 @@ class Merge {
                            " does not begin after the part before it"));
         }
         NoteSnapshots(table);
-        added.insert(at, {plan.output_level, std::move(table)});
+        added.insert(at, {plan_.output_level, std::move(table)});
       }
     }
     if (result.outputs > 0) {
@@ -427,8 +425,8 @@ class Merge {
   // Such a plan has one input, and no filter: each changed value would leave
   // dead bytes, which make the next one due.
   bool OnlyMovesBlobs() const {
-    return input_.plan.reason == CompactionPlan::Reason::kBlobGarbage &&
-           input_.plan.stays_in_level();
+    return plan_.reason == CompactionPlan::Reason::kBlobGarbage &&
+           plan_.stays_in_level();
   }
 
   // Completes what the table says about snapshots.
@@ -439,7 +437,7 @@ class Merge {
     }
     if (OnlyMovesBlobs()) {
       table.unfiltered_sequence =
-          input_.plan.inputs.front()->meta().unfiltered_sequence;
+          plan_.inputs.front()->meta().unfiltered_sequence;
     }
   }
 
@@ -448,7 +446,6 @@ class Merge {
       const InternalIterator& entries) const {
     const auto& factory = input_.options.compaction_filter_factory;
     if (factory == nullptr || OnlyMovesBlobs()) return nullptr;
-    const CompactionPlan& plan = input_.plan;
     const TableSource& source = deps_.source;
     const auto older_snapshots = [&entries, &all = input_.snapshots] {
       return SnapshotsBefore(entries.key().sequence(), all);
@@ -457,23 +454,24 @@ class Merge {
     return factory->Create(BindingFilterContext{
         {.family = source.family == 0 ? std::string_view("default")
                                       : std::string_view(source.family_name),
-         .output_level = plan.output_level,
-         .bottommost = IsBottommost(plan),
+         .output_level = plan_.output_level,
+         .bottommost = IsBottommost(plan_),
          // Only the plans of a request have a flag that cancels them.
-         .manual = plan.cancelled != nullptr},
-        /*is_full=*/plan.inputs.size() + plan.overlapping.size() ==
-            plan.version->TableCount(),
+         .manual = plan_.cancelled != nullptr},
+        /*is_full=*/plan_.inputs.size() + plan_.overlapping.size() ==
+            plan_.version->TableCount(),
         older_snapshots});
   }
 
   bool IsCancelled() const {
-    const auto& flag = input_.plan.cancelled;
+    const auto& flag = plan_.cancelled;
     return (flag != nullptr && flag->load(std::memory_order_relaxed)) ||
            (input_.cancelled != nullptr && input_.cancelled());
   }
 
   const OutputDeps& deps_;
   const CompactionInput& input_;
+  const CompactionPlan& plan_ = input_.plan;
   const OutputOptions options_;
   const KeySpan range_;  // Of all tables of the plan.
   const std::vector<std::string> cuts_;
