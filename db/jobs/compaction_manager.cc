@@ -7,16 +7,10 @@
 #include "db/jobs/flush_manager.h"
 #include "util/error.h"
 #include "util/excess.h"
-#include "util/guarded.h"
 #include "util/threads/on_stop.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {
-namespace {
-
-void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
-
-}  // namespace
 
 CompactionManager::CompactionManager(const DbDeps& deps)
     : deps_(deps),

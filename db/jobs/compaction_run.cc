@@ -343,8 +343,7 @@ class CompactionManager::Run {
       MutexLock lock(deps_.mu);
       // The compaction has succeeded. If there is no memory for a View without
       // its inputs, reads use them until the next View.
-      Quietly([&] {
-        deps_.mu.AssertHeld();
+      QuietlyLocked([&]() LISSOM_DB_LOCKED {
         LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
         keyspace.PublishView();
       });
@@ -409,12 +408,10 @@ class CompactionManager::Run {
       // If the clock or the comparator throws an exception, the tables of the
       // plan must become free all the same.
       CompactionConditions conditions;
-      Quietly([&] {
-        deps_.mu.AssertHeld();
+      QuietlyLocked([&]() LISSOM_DB_LOCKED {
         conditions = manager_.CurrentConditions();
       });
-      Quietly([&] {
-        deps_.mu.AssertHeld();
+      QuietlyLocked([&]() LISSOM_DB_LOCKED {
         keyspace.compactions().Finished(*plan_, CopyForThread(status),
                                         keyspace.version(), conditions);
         keyspace.NoteProgress(*keyspace.version());

@@ -5,7 +5,6 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
 #include "db/write/write_path.h"
-#include "util/guarded.h"
 #include "util/status_macros.h"
 
 namespace lissom {

@@ -30,11 +30,15 @@
 #include "lissom/clock.h"
 #include "lissom/executor.h"
 #include "lissom/metrics.h"
+#include "util/guarded.h"
 
 namespace lissom {
 
 class WritePath;
 struct WaitLimit;
+
+// Quietly, for a lambda that is marked LISSOM_DB_LOCKED.
+inline void QuietlyLocked(absl::FunctionRef<void()> work) { Quietly(work); }
 
 class DbState {
  public:

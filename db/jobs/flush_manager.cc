@@ -174,10 +174,8 @@ void FlushManager::DropFlushed(const Group& group, const VersionEdit& edit) {
     // a View without the memtable, reads use the memtable until the next
     // View. If the family was dropped meanwhile, it has no sealed memtable
     // any more.
-    Quietly([&] {
-      deps_.mu.AssertHeld();
-      if (keyspace.IsFlushedThrough(last_sequence)) return;
-      keyspace.DropFlushed();
+    QuietlyLocked([&]() LISSOM_DB_LOCKED {
+      if (!keyspace.IsFlushedThrough(last_sequence)) keyspace.DropFlushed();
     });
     keyspace.compactions().NoteSpace();
   }
