@@ -1,8 +1,6 @@
 #include "db/compaction/compaction.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/dead_tables.h"

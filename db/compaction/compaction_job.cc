@@ -1,14 +1,10 @@
 #include "db/compaction/compaction_job.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <memory>
-#include <optional>
 #include <set>
-#include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/part_runner.h"

@@ -1,8 +1,5 @@
 #include "db/compaction/compaction_scheduler.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "absl/strings/str_cat.h"
 #include "db/compaction/table_trim.h"
 #include "db/filename.h"

@@ -1,7 +1,6 @@
 #include "db/compaction/manual_compaction.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/rules.h"

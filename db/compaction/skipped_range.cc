@@ -15,7 +15,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "db/compaction/rules.h"
 #include "db/output/table_output.h"

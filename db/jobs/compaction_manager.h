@@ -18,7 +18,6 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
 #include <stop_token>
 
 #include "absl/status/status.h"

@@ -1,7 +1,5 @@
 #include "db/jobs/db_state.h"
 
-#include <utility>
-
 #include "absl/cleanup/cleanup.h"
 #include "absl/status/statusor.h"
 #include "db/write/write_path.h"

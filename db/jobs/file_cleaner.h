@@ -10,7 +10,6 @@
 
 #include <cstdint>
 
-#include "absl/status/status.h"
 #include "db/core/db_deps.h"
 #include "db/files/file_remover.h"
 #include "db/jobs/background_job.h"

@@ -1,7 +1,6 @@
 #include "db/jobs/flush_manager.h"
 
 #include <optional>
-#include <set>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
