@@ -176,7 +176,7 @@ absl::Status DbImpl::UseManifest(const WaitLimit& wait_limit,
   if (wait_limit.no_slowdown && parts_.options.strict_no_slowdown) {
     return StalledError(StallCause::kManifest);
   }
-  return WithManifest(state_, *writes_, wait_limit, use);
+  return state_.WithManifest(*writes_, wait_limit, use);
 }
 
 ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,

@@ -73,7 +73,7 @@ absl::StatusOr<std::shared_ptr<Checkpointer::Pin>> Checkpointer::FlushAndPin(
     // All tables are there, and the flush job has nothing to do as long as this
     // thread is the leader. Leave the other pins to the job: it knows when
     // their tables are complete.
-    return WithManifest(deps_.state, deps_.writes, {}, [&] {
+    return deps_.state.WithManifest(deps_.writes, {}, [&] {
       pin->tables =
           std::make_shared<const VersionSet::Pinned>(deps_.versions.PinState());
       return absl::OkStatus();

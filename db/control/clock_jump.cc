@@ -35,8 +35,8 @@ absl::Status HandleClockJump(const DbDeps& deps, ExpiryTime expiry,
       return StalledError(StallCause::kManifest);
     }
     LISSOM_RETURN_IF_ERROR(deps.writes.SyncLogs());
-    return WithManifest(deps.state, deps.writes, wait_limit,
-                        [&] { return BeginAndSaveEra(deps); });
+    return deps.state.WithManifest(deps.writes, wait_limit,
+                                   [&] { return BeginAndSaveEra(deps); });
   };
   return deps.writes.RunIfWritable(lead, wait_limit);
 }

@@ -195,7 +195,7 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   // job does not create the log any more.
   if (!reuses_log && !deps_.logs.has_next()) {
     LISSOM_RETURN_IF_ERROR(
-        WaitForManifest(deps_.state, deps_.writes, wait_limit));
+        deps_.state.WaitForManifest(deps_.writes, wait_limit));
     LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
   }
   FlushQueue& queue = deps_.flushes.queue();
@@ -303,7 +303,7 @@ absl::StatusOr<std::unique_ptr<LogWriter>> MemtableSealer::NextLog(
   if (*log != nullptr) return log;
   LISSOM_SYNC_POINT("MemtableSealer:BeforeOwnLog");
   LISSOM_RETURN_IF_ERROR(
-      WithManifest(deps_.state, deps_.writes, wait_limit, [&] {
+      deps_.state.WithManifest(deps_.writes, wait_limit, [&] {
         log = deps_.logs.CreateRegistered(deps_.writes.last_sequence());
         return absl::OkStatus();
       }));

@@ -84,51 +84,50 @@ bool DbState::CallLater(absl::Duration delay, Executor::Priority priority,
   return scheduled.ok() && *scheduled;
 }
 
-absl::Status WaitForManifest(DbState& state, WritePath& writes,
-                             const WaitLimit& wait_limit) {
+absl::Status DbState::WaitForManifest(WritePath& writes,
+                                      const WaitLimit& wait_limit) {
   StallCause cause{};
   {
-    MutexLock lock(state.mu());
-    if (state.edits_ended_ == state.edits_begun_) return absl::OkStatus();
-    cause = state.edit_cause_;
+    MutexLock lock(mu_);
+    if (edits_ended_ == edits_begun_) return absl::OkStatus();
+    cause = edit_cause_;
   }
   return writes.Stall(cause, wait_limit, [&] {
-    MutexLock lock(state.mu());
-    return state.AwaitEdits(wait_limit.deadline);
+    MutexLock lock(mu_);
+    return AwaitEdits(wait_limit.deadline);
   });
 }
 
-absl::Status WithManifest(DbState& state, WritePath& writes,
-                          const WaitLimit& wait_limit,
-                          absl::FunctionRef<absl::Status()> use) {
+absl::Status DbState::WithManifest(WritePath& writes,
+                                   const WaitLimit& wait_limit,
+                                   absl::FunctionRef<absl::Status()> use) {
   StallCause cause{};
   while (true) {
     {
-      MutexLock lock(state.mu());
-      cause = state.edit_cause_;
-      if (state.edits_ended_ == state.edits_begun_) {
+      MutexLock lock(mu_);
+      cause = edit_cause_;
+      if (edits_ended_ == edits_begun_) {
         // No other thread begins an Editing meanwhile. Calls may be nested.
-        const auto before =
-            std::exchange(state.claimer_, std::this_thread::get_id());
+        const auto before = std::exchange(claimer_, std::this_thread::get_id());
         const absl::Cleanup end = [&] {
-          state.mu().AssertHeld();
-          state.claimer_ = before;
-          state.SignalAll();
+          mu_.AssertHeld();
+          claimer_ = before;
+          SignalAll();
         };
-        MutexUnlock unlock(state.mu());
+        MutexUnlock unlock(mu_);
         return use();
       }
     }
     if (wait_limit.deadline == absl::InfiniteDuration()) break;
-    LISSOM_RETURN_IF_ERROR(WaitForManifest(state, writes, wait_limit));
+    LISSOM_RETURN_IF_ERROR(WaitForManifest(writes, wait_limit));
   }
   // The edits of many jobs may overlap for a long time. So a leader without a
   // deadline queues for the lock with them, and its stall lasts until the end.
   absl::Status status;
   LISSOM_RETURN_IF_ERROR(writes.Stall(cause, wait_limit, [&] {
     {
-      MutexLock lock(state.mu());
-      state.AwaitEdits(wait_limit.deadline);
+      MutexLock lock(mu_);
+      AwaitEdits(wait_limit.deadline);
     }
     status = use();
     return true;

@@ -115,11 +115,25 @@ class DbState {
   bool CallLater(absl::Duration delay, Executor::Priority priority,
                  std::function<void()> call) LISSOM_DB_LOCKED;
 
- private:
-  friend absl::Status WaitForManifest(DbState&, WritePath&, const WaitLimit&);
-  friend absl::Status WithManifest(DbState&, WritePath&, const WaitLimit&,
-                                   absl::FunctionRef<absl::Status()>);
+  // The leader of the writes sometimes needs the manifest: for a new log, a new
+  // feature, or a column family. A background job may be writing to it, and a
+  // slow disk can make that take long. So the leader does not simply wait for
+  // the manifest's lock, where writes with `no_slowdown` or a timeout could not
+  // end.
+  //
+  // The leader waits for the edits that have begun, as a stall with the cause
+  // of the last one. Only `wait_limit` can make this fail.
+  absl::Status WaitForManifest(WritePath& writes,
+                               const WaitLimit& wait_limit) LISSOM_DB_UNLOCKED;
+  // The leader runs `use`, which needs the manifest's lock, and returns its
+  // status. It waits for the edits of other threads only in a stall, even for
+  // those that begin meanwhile. If `wait_limit` ends, `use` does not run.
+  // Requires: `use` does not call Await.
+  absl::Status WithManifest(WritePath& writes, const WaitLimit& wait_limit,
+                            absl::FunctionRef<absl::Status()> use)
+      LISSOM_DB_UNLOCKED;
 
+ private:
   Executor& executor_;
   Clock& clock_;
   std::weak_ptr<const void> owner_;
@@ -135,25 +149,6 @@ class DbState {
   std::thread::id claimer_ ABSL_GUARDED_BY(db_mutex);  // In WithManifest.
   StallCause edit_cause_ ABSL_GUARDED_BY(db_mutex) = StallCause::kMemtables;
 };
-
-// The leader of the writes sometimes needs the manifest: for a new log, a new
-// feature, or a column family. A background job may be writing to it, and a
-// slow disk can make that take long. So the leader does not simply wait for the
-// manifest's lock, where writes with `no_slowdown` or a timeout could not end.
-//
-// The leader waits for the edits that have begun, as a stall with the cause of
-// the last one. Only `wait_limit` can make this fail. Requires: the database's
-// mutex is not held.
-absl::Status WaitForManifest(DbState& state, WritePath& writes,
-                             const WaitLimit& wait_limit);
-
-// The leader runs `use`, which needs the manifest's lock, and returns its
-// status. It waits for the edits of other threads only in a stall, even for
-// those that begin meanwhile. If `wait_limit` ends, `use` does not run.
-// Requires: the database's mutex is not held, and `use` does not call Await.
-absl::Status WithManifest(DbState& state, WritePath& writes,
-                          const WaitLimit& wait_limit,
-                          absl::FunctionRef<absl::Status()> use);
 
 }  // namespace lissom
 
