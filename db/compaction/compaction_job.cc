@@ -508,11 +508,8 @@ SequenceNumber CommonSequenceOf(const CompactionPlan& plan,
     return 0;
   }
   std::set<uint64_t> own;
-  SequenceNumber newest = 0;
-  for (const auto& table : plan.tables()) {
-    own.insert(table->meta().number);
-    newest = std::max(newest, table->meta().largest_sequence);
-  }
+  for (const auto& table : plan.tables()) own.insert(table->meta().number);
+  const auto newest = MaxOf(plan.tables(), &TableMetadata::largest_sequence);
   SequenceNumber end = std::min(newest, flushed) + 1;
   KeySpan range = plan.span();
   if (plan.end && current.order().CompareUser(*plan.end, range.end) <= 0)

@@ -152,15 +152,12 @@ MaybePlan PickLevel(const PlanSearch& search, const DueLevel& due) {
 // its table can double.
 Version::Tables WorthMerging(Version::Tables run) {
   if (run.size() < kMinMerged) return {};
-  uint64_t entries = 0;
-  size_t largest = 0;
-  for (size_t i = 0; i < run.size(); ++i) {
-    entries += run[i]->meta().entries;
-    if (run[i]->meta().entries > run[largest]->meta().entries) largest = i;
-  }
-  if (entries >= 2 * run[largest]->meta().entries) return run;
-  const Version::Tables left = WorthMerging(run.first(largest));
-  return left.empty() ? WorthMerging(run.subspan(largest + 1)) : left;
+  const auto largest = std::ranges::max_element(
+      run, {}, [](const TablePtr& table) { return table->meta().entries; });
+  if (SumOf(run, &TableMetadata::entries) >= 2 * (*largest)->meta().entries)
+    return run;
+  const Version::Tables left = WorthMerging({run.begin(), largest});
+  return left.empty() ? WorthMerging({largest + 1, run.end()}) : left;
 }
 
 // Returns the tables of the level on which reads have lost the most time. Those

@@ -44,9 +44,8 @@ bool IsBusy(const Family& family) LISSOM_DB_LOCKED {
 SequenceNumber NewestRangeDeleteOf(const Version& version) {
   SequenceNumber newest = 0;
   for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.range_delete_tables(n)) {
-      newest = std::max(newest, table->meta().largest_sequence);
-    }
+    newest = std::max(newest, MaxOf(version.range_delete_tables(n),
+                                    &TableMetadata::largest_sequence));
   }
   return newest;
 }
