@@ -50,36 +50,45 @@ constexpr uint8_t kTableTailSize = Must(3);
 constexpr uint8_t kTableId = Must(4);
 constexpr uint8_t kTableSmallest = Must(5);
 constexpr uint8_t kTableLargest = Must(6);
-constexpr uint8_t kTableLargestExclusive = Must(7);
 constexpr uint8_t kTableSmallestSequence = Must(8);
 constexpr uint8_t kTableLargestSequence = Must(9);
 constexpr uint8_t kTableGlobalSequence = Must(10);
-constexpr uint8_t kTableEntries = May(11);
-constexpr uint8_t kTableTombstones = May(12);
-constexpr uint8_t kTableRawKeyBytes = May(13);
-constexpr uint8_t kTableRawValueBytes = May(14);
-constexpr uint8_t kTableCodec = May(15);
-constexpr uint8_t kTableFilterId = May(16);
-constexpr uint8_t kTableTemperature = May(17);
 constexpr uint8_t kTableBlobFiles = Must(18);
-constexpr uint8_t kTableCreationTime = May(19);
-constexpr uint8_t kTableFamily = Must(20);
-constexpr uint8_t kTableRangeDeletes = Must(21);
-constexpr uint8_t kTableMergeOperands = May(22);
-constexpr uint8_t kTableFirstExpiry = May(23);
-constexpr uint8_t kTableLastExpiry = May(24);
 constexpr uint8_t kTableCover = May(25);
-// Releases that do not know this field cannot read the table.
-constexpr uint8_t kTableRangeDeleteBytes = Must(26);
-constexpr uint8_t kTableExpiryDue = May(27);
-constexpr uint8_t kTableOldVersionBytes = May(28);
-constexpr uint8_t kTableUnfilteredSequence = May(29);
-constexpr uint8_t kTableOlderSnapshots = May(30);
-// Releases 0.5.0 to 0.7.0 have written a field 31.
-constexpr uint8_t kTableTrimmedBytes = Must(32);
-constexpr uint8_t kTableHasValueDictionaries = May(33);
-constexpr uint8_t kTableCompactedBytes = Must(34);
-constexpr uint8_t kTableSteps = May(35);
+
+// Calls visit(tag, member) for the fields of a table that are left out if they
+// are 0 or empty, in the order in which they are written.
+template <typename Table, typename Visit>
+void ForEachOptionalField(Table& table, Visit visit) {
+  visit(Must(7), table.largest_exclusive);
+  visit(kTableGlobalSequence, table.global_sequence);
+  visit(May(11), table.entries);
+  visit(May(12), table.tombstones);
+  visit(May(13), table.raw_key_bytes);
+  visit(May(14), table.raw_value_bytes);
+  visit(May(15), table.codec);
+  visit(May(16), table.filter_id);
+  visit(May(17), table.temperature);
+  visit(May(19), table.creation_time);
+  visit(May(22), table.merge_operands);
+  visit(kTableBlobFiles, table.blob_files);
+  visit(Must(20), table.family);
+  visit(Must(21), table.range_deletes);
+  visit(kTableCover, table.covers);
+  // Releases that do not know this field cannot read the table.
+  visit(Must(26), table.range_delete_bytes);
+  visit(May(23), table.first_expiry);
+  visit(May(24), table.last_expiry);
+  visit(May(27), table.expiry_due);
+  visit(May(28), table.old_version_bytes);
+  visit(May(29), table.unfiltered_sequence);
+  visit(May(30), table.older_snapshots);
+  // Releases 0.5.0 to 0.7.0 have written a field 31.
+  visit(Must(32), table.trimmed_bytes);
+  visit(May(33), table.has_value_dictionaries);
+  visit(Must(34), table.compacted_bytes);
+  visit(May(35), table.steps);
+}
 
 // The fields of a column family.
 constexpr uint8_t kFamilyName = Must(1);
@@ -105,7 +114,7 @@ void AppendNumber(std::string* to, uint8_t tag, uint64_t value) {
   AppendVarint64(to, value);
 }
 
-void AppendNumberUnlessZero(std::string* to, uint8_t tag, uint64_t value) {
+void AppendIfAny(std::string* to, uint8_t tag, uint64_t value) {
   if (value != 0) AppendNumber(to, tag, value);
 }
 
@@ -126,13 +135,23 @@ void AppendKey(std::string* to, uint8_t tag, const InternalKey& key) {
   AppendField(to, tag, value);
 }
 
-void AppendCover(std::string* to, const Cover& cover) {
+void AppendIfAny(std::string* to, uint8_t tag, const std::vector<Cover>& all) {
+  for (const Cover& cover : all) {
+    std::string value;
+    AppendVarint64(&value, cover.oldest);
+    AppendVarint64(&value, cover.newest);
+    AppendLengthPrefixed(&value, cover.begin);
+    value.append(cover.end);
+    AppendField(to, tag, value);
+  }
+}
+
+void AppendIfAny(std::string* to, uint8_t tag,
+                 const std::vector<BlobUse>& uses) {
+  if (uses.empty()) return;
   std::string value;
-  AppendVarint64(&value, cover.oldest);
-  AppendVarint64(&value, cover.newest);
-  AppendLengthPrefixed(&value, cover.begin);
-  value.append(cover.end);
-  AppendField(to, kTableCover, value);
+  AppendBlobUses(uses, &value);
+  AppendField(to, tag, value);
 }
 
 void AppendTable(std::string* to, const TableMetadata& table) {
@@ -144,39 +163,9 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendKey(to, kTableLargest, table.largest);
   AppendNumber(to, kTableSmallestSequence, table.smallest_sequence);
   AppendNumber(to, kTableLargestSequence, table.largest_sequence);
-  AppendNumberUnlessZero(to, kTableLargestExclusive,
-                         table.largest_exclusive ? 1 : 0);
-  AppendNumberUnlessZero(to, kTableGlobalSequence, table.global_sequence);
-  AppendNumberUnlessZero(to, kTableEntries, table.entries);
-  AppendNumberUnlessZero(to, kTableTombstones, table.tombstones);
-  AppendNumberUnlessZero(to, kTableRawKeyBytes, table.raw_key_bytes);
-  AppendNumberUnlessZero(to, kTableRawValueBytes, table.raw_value_bytes);
-  AppendNumberUnlessZero(to, kTableCodec, table.codec);
-  AppendNumberUnlessZero(to, kTableFilterId, table.filter_id);
-  AppendNumberUnlessZero(to, kTableTemperature, table.temperature);
-  AppendNumberUnlessZero(to, kTableCreationTime, table.creation_time);
-  AppendNumberUnlessZero(to, kTableMergeOperands, table.merge_operands);
-  if (!table.blob_files.empty()) {
-    std::string uses;
-    AppendBlobUses(table.blob_files, &uses);
-    AppendField(to, kTableBlobFiles, uses);
-  }
-  AppendNumberUnlessZero(to, kTableFamily, table.family);
-  AppendNumberUnlessZero(to, kTableRangeDeletes, table.range_deletes);
-  for (const Cover& cover : table.covers) AppendCover(to, cover);
-  AppendNumberUnlessZero(to, kTableRangeDeleteBytes, table.range_delete_bytes);
-  AppendNumberUnlessZero(to, kTableFirstExpiry, table.first_expiry);
-  AppendNumberUnlessZero(to, kTableLastExpiry, table.last_expiry);
-  AppendNumberUnlessZero(to, kTableExpiryDue, table.expiry_due);
-  AppendNumberUnlessZero(to, kTableOldVersionBytes, table.old_version_bytes);
-  AppendNumberUnlessZero(to, kTableUnfilteredSequence,
-                         table.unfiltered_sequence);
-  AppendNumberUnlessZero(to, kTableOlderSnapshots, table.older_snapshots);
-  AppendNumberUnlessZero(to, kTableTrimmedBytes, table.trimmed_bytes);
-  AppendNumberUnlessZero(to, kTableHasValueDictionaries,
-                         table.has_value_dictionaries ? 1 : 0);
-  AppendNumberUnlessZero(to, kTableCompactedBytes, table.compacted_bytes);
-  AppendNumberUnlessZero(to, kTableSteps, table.steps);
+  ForEachOptionalField(table, [to](uint8_t tag, const auto& member) {
+    AppendIfAny(to, tag, member);
+  });
 }
 
 void AppendFamily(std::string* to, const VersionEdit::Family& family) {
@@ -349,65 +338,26 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
       return ReadKey(value, &to->smallest);
     case kTableLargest:
       return ReadKey(value, &to->largest);
-    case kTableLargestExclusive:
-      return ReadNumber(value, &to->largest_exclusive);
     case kTableSmallestSequence:
       return ReadSequence(value, &to->smallest_sequence);
     case kTableLargestSequence:
       return ReadSequence(value, &to->largest_sequence);
     case kTableGlobalSequence:
       return ReadSequence(value, &to->global_sequence);
-    case kTableEntries:
-      return ReadNumber(value, &to->entries);
-    case kTableTombstones:
-      return ReadNumber(value, &to->tombstones);
-    case kTableRawKeyBytes:
-      return ReadNumber(value, &to->raw_key_bytes);
-    case kTableRawValueBytes:
-      return ReadNumber(value, &to->raw_value_bytes);
-    case kTableCodec:
-      return ReadNumber(value, &to->codec);
-    case kTableFilterId:
-      return ReadNumber(value, &to->filter_id);
-    case kTableTemperature:
-      return ReadNumber(value, &to->temperature);
-    case kTableCreationTime:
-      return ReadNumber(value, &to->creation_time);
-    case kTableMergeOperands:
-      return ReadNumber(value, &to->merge_operands);
     case kTableBlobFiles:
       return ReadBlobFiles(value, to);
-    case kTableFamily:
-      return ReadNumber(value, &to->family);
-    case kTableRangeDeletes:
-      return ReadNumber(value, &to->range_deletes);
-    case kTableRangeDeleteBytes:
-      return ReadNumber(value, &to->range_delete_bytes);
-    case kTableFirstExpiry:
-      return ReadNumber(value, &to->first_expiry);
-    case kTableLastExpiry:
-      return ReadNumber(value, &to->last_expiry);
-    case kTableExpiryDue:
-      return ReadNumber(value, &to->expiry_due);
-    case kTableOldVersionBytes:
-      return ReadNumber(value, &to->old_version_bytes);
-    case kTableUnfilteredSequence:
-      return ReadNumber(value, &to->unfiltered_sequence);
-    case kTableOlderSnapshots:
-      return ReadNumber(value, &to->older_snapshots);
-    case kTableTrimmedBytes:
-      return ReadNumber(value, &to->trimmed_bytes);
-    case kTableHasValueDictionaries:
-      return ReadNumber(value, &to->has_value_dictionaries);
-    case kTableCompactedBytes:
-      return ReadNumber(value, &to->compacted_bytes);
-    case kTableSteps:
-      return ReadNumber(value, &to->steps);
     case kTableCover:
       return ReadCover(value, &to->covers.emplace_back());
     default:
-      return std::nullopt;
+      break;
   }
+  std::optional<bool> valid;
+  ForEachOptionalField(*to, [&]<typename T>(uint8_t its_tag, T& member) {
+    if constexpr (std::is_unsigned_v<T>) {
+      if (its_tag == tag) valid = ReadNumber(value, &member);
+    }
+  });
+  return valid;
 }
 
 // Checks that the table has all required fields, and that they do not
@@ -583,8 +533,8 @@ std::string VersionEdit::Encode() const {
   append_optional(kNextFileNumber, next_file_number);
   append_optional(kFlushedSequence, flushed_sequence);
   append_optional(kLastSequence, last_sequence);
-  AppendNumberUnlessZero(&out, kExpiredTime, expired_time);
-  AppendNumberUnlessZero(&out, kFirstEmptyLog, first_empty_log);
+  AppendIfAny(&out, kExpiredTime, expired_time);
+  AppendIfAny(&out, kFirstEmptyLog, first_empty_log);
   std::string value;
   for (const ExpiryJump& jump : expiry_jumps) {
     value.clear();
