@@ -19,10 +19,6 @@ LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
   restarts_.push_back(LogFile::Of(first.header()));
 }
 
-absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base) {
-  return Create(base, 0);
-}
-
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::CreateAfterFailure(
     SequenceNumber base, SequenceNumber acknowledged) {
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
@@ -50,15 +46,10 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
   return log;
 }
 
-absl::Status LogSet::Register(const LogWriter& log,
-                              SequenceNumber last_sequence) {
-  return RegisterLog(deps_.versions, log, last_sequence);
-}
-
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::CreateRegistered(
     SequenceNumber base) {
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log, Create(base));
-  LISSOM_RETURN_IF_ERROR(Register(*log, base));
+  LISSOM_RETURN_IF_ERROR(RegisterLog(deps_.versions, *log, base));
   return log;
 }
 
@@ -117,7 +108,8 @@ absl::Status LogSet::CreateNext(const std::atomic<SequenceNumber>& visible) {
   }
   LISSOM_RETURN_IF_ERROR(log.status());
   LISSOM_RETURN_IF_ERROR(Guarded([&] {
-    return Register(**log, visible.load(std::memory_order_acquire));
+    return RegisterLog(deps_.versions, **log,
+                       visible.load(std::memory_order_acquire));
   }));
   MutexLock lock(mu_);
   next_ = *std::move(log);

@@ -58,8 +58,9 @@ class LogSet {
 
   // Creates a log for the changes after the sequence `base`. When it returns,
   // the file, its name and its header are durable. The manifest does not name
-  // it yet.
-  absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base);
+  // it yet. For `abandoned` see LogHeader.
+  absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base,
+                                                    uint64_t abandoned = 0);
   // The same for Resume. The writes after `acknowledged` have failed.
   absl::StatusOr<std::unique_ptr<LogWriter>> CreateAfterFailure(
       SequenceNumber base, SequenceNumber acknowledged);
@@ -114,10 +115,6 @@ class LogSet {
   Listing ListFrom(uint64_t number) const;
 
  private:
-  absl::StatusOr<std::unique_ptr<LogWriter>> Create(SequenceNumber base,
-                                                    uint64_t abandoned);
-  absl::Status Register(const LogWriter& log, SequenceNumber last_sequence);
-
   const LogSetDeps deps_;
   KeptLogs kept_;
   mutable LogBookmarks bookmarks_;
