@@ -32,8 +32,7 @@ size_t MetadataBytes(const TableMetadata& table) {
 // must count for its capacity.
 size_t MaxIndexBytes(const TableSource* source, const TableMetadata& table) {
   if (source != nullptr && source->family_caches != nullptr &&
-      source->family_caches->CountsIndexes(
-          source->family == 0 ? "default" : source->family_name)) {
+      source->family_caches->CountsIndexes(FamilyNameOf(*source))) {
     return 0;
   }
   return (size_t{16} << 10) + table.size / 8 + table.entries * 4;

@@ -186,6 +186,15 @@ struct TableSource {
   std::shared_ptr<ViewAges> view_ages = std::make_shared<ViewAges>();
 };
 
+// No other family has this name.
+inline constexpr std::string_view kDefaultFamilyName = "default";
+
+// Returns the name of the column family whose tables these are.
+inline std::string FamilyNameOf(const TableSource& source) {
+  return source.family == 0 ? std::string(kDefaultFamilyName)
+                            : source.family_name;
+}
+
 inline FamilyDictionaries& DictionariesOf(const TableSource& source) {
   return source.dictionaries->Get(source.open_tables->dictionary_counter());
 }

@@ -25,15 +25,6 @@
 
 namespace lissom {
 
-// No other family has this name.
-inline constexpr std::string_view kDefaultFamilyName = "default";
-
-// Returns the name of the column family whose tables these are.
-inline std::string FamilyNameOf(const TableSource& source) {
-  return source.family == 0 ? std::string(kDefaultFamilyName)
-                            : source.family_name;
-}
-
 // What a Family is made of.
 struct FamilyParts {
   std::string name;

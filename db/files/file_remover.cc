@@ -12,15 +12,6 @@
 #include "util/threads/sync_point.h"
 
 namespace lissom {
-namespace {
-
-// Returns the name that events have for a column family. Null: it is unknown.
-std::string FamilyInEvents(const TableSource* source) {
-  if (source == nullptr) return "";
-  return source->family == 0 ? "default" : source->family_name;
-}
-
-}  // namespace
 
 bool FileRemover::RemoveTables() {
   const bool any = RetryRemovals();
@@ -32,9 +23,10 @@ bool FileRemover::RemoveTables() {
     // Only this list still has the files. So an exception, for example because
     // memory runs out, must not end the loop.
     Quietly([&] {
-      TableEvent event{.number = tables[i],
-                       .path = TableFileName(deps_.source.directory, tables[i]),
-                       .family = FamilyInEvents(sources[i].get())};
+      TableEvent event{
+          .number = tables[i],
+          .path = TableFileName(deps_.source.directory, tables[i]),
+          .family = sources[i] == nullptr ? "" : FamilyNameOf(*sources[i])};
       event.status = Remove(event.path, IoContext::Kind::kTable);
       deps_.events.Post(EventKind::kTableDeleted, std::move(event));
     });
