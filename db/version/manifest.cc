@@ -77,11 +77,11 @@ std::string MergeOperatorOf(const ManifestState& state, uint32_t id) {
 }
 
 absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
-  common_.features |= edit.needs;
+  basics_.features |= edit.needs;
   // Jobs install their edits in any order.
-  if (edit.expired_time != 0 && edit.expired_time >= common_.expired_time) {
-    common_.expired_time = edit.expired_time;
-    common_.expiry_jumps = edit.expiry_jumps;
+  if (edit.expired_time != 0 && edit.expired_time >= basics_.expired_time) {
+    basics_.expired_time = edit.expired_time;
+    basics_.expiry_jumps = edit.expiry_jumps;
   }
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
@@ -95,6 +95,7 @@ absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
 
 ManifestNumbers ManifestNumbers::PartFor(const VersionEdit& edit) const {
   ManifestNumbers part;
+  part.basics_ = basics_;
   part.common_ = common_;
   ForEachFamilyIn(edit, [&](uint32_t id) {
     if (const auto found = families_.find(id); found != families_.end()) {
@@ -115,6 +116,7 @@ ManifestNumbers ManifestNumbers::PartFor(const VersionEdit& edit) const {
 
 void ManifestNumbers::Adopt(const VersionEdit& edit, ManifestNumbers part) {
   ForEachFamilyIn(edit, [this](uint32_t id) { Forget(id); });
+  basics_ = std::move(part.basics_);
   common_ = std::move(part.common_);
   families_.merge(part.families_);
   names_.merge(part.names_);
@@ -131,19 +133,19 @@ void ManifestNumbers::Forget(uint32_t family) {
 
 absl::Status ManifestNumbers::ApplyIdentity(const VersionEdit& edit) {
   if (edit.comparator.has_value()) {
-    if (common_.has_comparator && *edit.comparator != common_.comparator) {
+    if (common_.has_comparator && *edit.comparator != basics_.comparator) {
       return absl::DataLossError(absl::StrCat(
-          "the comparator changes from ", Escape(common_.comparator), " to ",
+          "the comparator changes from ", Escape(basics_.comparator), " to ",
           Escape(*edit.comparator)));
     }
-    common_.comparator = *edit.comparator;
+    basics_.comparator = *edit.comparator;
     common_.has_comparator = true;
   }
   if (edit.database_id.has_value()) {
-    if (common_.has_database_id && *edit.database_id != common_.database_id) {
+    if (common_.has_database_id && *edit.database_id != basics_.database_id) {
       return absl::DataLossError("the database's id changes");
     }
-    common_.database_id = *edit.database_id;
+    basics_.database_id = *edit.database_id;
     common_.has_database_id = true;
   }
   return absl::OkStatus();
@@ -151,28 +153,28 @@ absl::Status ManifestNumbers::ApplyIdentity(const VersionEdit& edit) {
 
 absl::Status ManifestNumbers::ApplyCounters(const VersionEdit& edit) {
   LISSOM_RETURN_IF_ERROR(Advance("the oldest WAL number", edit.min_log_number,
-                                 &common_.min_log_number));
+                                 &basics_.min_log_number));
   LISSOM_RETURN_IF_ERROR(Advance("the next file number", edit.next_file_number,
-                                 &common_.next_file_number));
+                                 &basics_.next_file_number));
   LISSOM_RETURN_IF_ERROR(Advance("the flushed sequence number",
                                  edit.flushed_sequence,
-                                 &common_.flushed_sequence));
+                                 &basics_.flushed_sequence));
   LISSOM_RETURN_IF_ERROR(Advance("the last sequence number", edit.last_sequence,
-                                 &common_.last_sequence));
-  if (common_.min_log_number > common_.next_file_number ||
-      common_.flushed_sequence > common_.last_sequence) {
+                                 &basics_.last_sequence));
+  if (basics_.min_log_number > basics_.next_file_number ||
+      basics_.flushed_sequence > basics_.last_sequence) {
     return absl::DataLossError(absl::StrCat(
-        "the oldest WAL number is ", common_.min_log_number,
-        " and the next file number ", common_.next_file_number,
-        "; sequence number ", common_.flushed_sequence, " was flushed and ",
-        common_.last_sequence, " is the last one assigned"));
+        "the oldest WAL number is ", basics_.min_log_number,
+        " and the next file number ", basics_.next_file_number,
+        "; sequence number ", basics_.flushed_sequence, " was flushed and ",
+        basics_.last_sequence, " is the last one assigned"));
   }
   return absl::OkStatus();
 }
 
 absl::Status ManifestNumbers::ApplyLogs(const VersionEdit& edit) {
   for (const VersionEdit::LogCreated& log : edit.logs_created) {
-    if (log.number >= common_.next_file_number ||
+    if (log.number >= basics_.next_file_number ||
         !common_.logs.emplace(log.number, log).second) {
       return absl::DataLossError(absl::StrCat(
           "WAL file ", log.number, " was created twice, or never numbered"));
@@ -180,7 +182,7 @@ absl::Status ManifestNumbers::ApplyLogs(const VersionEdit& edit) {
   }
   for (const VersionEdit::LogClosed& log : edit.logs_closed) {
     const auto [entry, is_new] = common_.closed_logs.emplace(log.number, log);
-    if (log.number >= common_.next_file_number ||
+    if (log.number >= basics_.next_file_number ||
         (!is_new && !(entry->second == log))) {
       return absl::DataLossError(
           absl::StrCat("WAL file ", log.number,
@@ -188,10 +190,10 @@ absl::Status ManifestNumbers::ApplyLogs(const VersionEdit& edit) {
     }
   }
   common_.logs.erase(common_.logs.begin(),
-                     common_.logs.lower_bound(common_.min_log_number));
+                     common_.logs.lower_bound(basics_.min_log_number));
   common_.closed_logs.erase(
       common_.closed_logs.begin(),
-      common_.closed_logs.lower_bound(common_.min_log_number));
+      common_.closed_logs.lower_bound(basics_.min_log_number));
   return absl::OkStatus();
 }
 
@@ -206,12 +208,12 @@ absl::Status ManifestNumbers::ApplyFamilies(const VersionEdit& edit) {
     }
     Forget(id);
     // In the first edit, this is a family that was dropped before.
-    common_.last_family = std::max(common_.last_family, id);
+    basics_.last_family = std::max(basics_.last_family, id);
   }
   for (const VersionEdit::FlushedFamily& flushed : edit.flushed_families) {
     SequenceNumber& sequence = flushed_families_[flushed.id];
     if (!HasFamily(flushed.id) || flushed.sequence < sequence ||
-        flushed.sequence > common_.last_sequence) {
+        flushed.sequence > basics_.last_sequence) {
       return absl::DataLossError(
           absl::StrCat("column family ", flushed.id, " was flushed up to ",
                        flushed.sequence, " after ", sequence));
@@ -236,7 +238,7 @@ absl::Status ManifestNumbers::ApplyFamily(const VersionEdit::Family& family) {
   // A first merge and SetOptions each write only their own part.
   if (now.merge_operator.empty()) now.merge_operator.swap(old.merge_operator);
   if (!now.settings.has_value()) now.settings = std::move(old.settings);
-  common_.last_family = std::max(common_.last_family, family.id);
+  basics_.last_family = std::max(basics_.last_family, family.id);
   return absl::OkStatus();
 }
 
@@ -246,13 +248,13 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
         absl::StrCat("table ", table.number, " is in column family ",
                      table.family, ", which is unknown"));
   }
-  if (table.number >= common_.next_file_number ||
-      table.largest_sequence > common_.last_sequence) {
+  if (table.number >= basics_.next_file_number ||
+      table.largest_sequence > basics_.last_sequence) {
     return absl::DataLossError(
         absl::StrCat("table ", table.number, " has sequence numbers up to ",
                      table.largest_sequence, ", but files are numbered below ",
-                     common_.next_file_number,
-                     " and sequence numbers go up to ", common_.last_sequence));
+                     basics_.next_file_number,
+                     " and sequence numbers go up to ", basics_.last_sequence));
   }
   if (table.largest_exclusive != (table.largest.trailer == kRangeEnd) ||
       (table.range_deletes == 0 && (table.largest.trailer == kRangeEnd ||
@@ -270,7 +272,7 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
                      " and has sequence numbers that contradict this"));
   }
   if (!table.blob_files.empty() &&
-      table.blob_files.back().file.number >= common_.next_file_number) {
+      table.blob_files.back().file.number >= basics_.next_file_number) {
     return absl::DataLossError(
         absl::StrCat("table ", table.number,
                      " refers to a blob file with an unused number"));
@@ -288,23 +290,14 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
 
 ManifestState ManifestNumbers::ToState() const {
   ManifestState state;
-  state.features = common_.features;
-  state.comparator = common_.comparator;
-  state.database_id = common_.database_id;
-  state.min_log_number = common_.min_log_number;
-  state.next_file_number = common_.next_file_number;
-  state.flushed_sequence = common_.flushed_sequence;
-  state.last_sequence = common_.last_sequence;
-  state.expired_time = common_.expired_time;
-  state.expiry_jumps = common_.expiry_jumps;
+  static_cast<ManifestBasics&>(state) = basics_;
   for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
   for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
   }
   for (const auto& [id, family] : families_) state.families.push_back(family);
-  state.last_family = common_.last_family;
   for (const auto& [id, sequence] : flushed_families_) {
-    if (sequence <= common_.flushed_sequence) continue;
+    if (sequence <= basics_.flushed_sequence) continue;
     state.flushed_families.push_back({.id = id, .sequence = sequence});
   }
   return state;
@@ -651,7 +644,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     if (!edit.ok()) return Locate(edit.status(), path, offset);
     const absl::Status applied = FoldEdit(*edit, numbers, tables);
     if (!applied.ok()) return Locate(applied, path, offset);
-    if (!numbers.complete() || numbers.next_file_number() <= number) {
+    if (!numbers.complete() || numbers.basics().next_file_number <= number) {
       return CorruptionError(path, offset, "the first edit is incomplete");
     }
     first_empty_log = edit->first_empty_log;

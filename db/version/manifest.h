@@ -26,27 +26,31 @@
 
 namespace lissom {
 
-// The state that the manifest describes. It does not include the changes in the
-// logs.
-struct ManifestState {
+// What the manifest says of the database as a whole.
+struct ManifestBasics {
   Features features = 0;  // That the database uses.
   std::string comparator;
   FileId database_id;
-  uint64_t manifest_number = 0;
   uint64_t min_log_number = 0;
   uint64_t next_file_number = 1;
   SequenceNumber flushed_sequence = 0;
   SequenceNumber last_sequence = 0;
+  uint32_t last_family = 0;     // The largest id that a family ever had.
+  ExpiryTime expired_time = 0;  // See VersionEdit.
+  std::vector<ExpiryJump> expiry_jumps;
+};
+
+// The state that the manifest describes. It does not include the changes in the
+// logs.
+struct ManifestState : ManifestBasics {
+  uint64_t manifest_number = 0;
   std::vector<VersionEdit::LogCreated> logs;  // At or above min_log_number.
   std::vector<VersionEdit::LogClosed> closed_logs;  // From a clean Close.
   std::vector<VersionEdit::Family> families;        // By id.
-  uint32_t last_family = 0;  // The largest id that a family ever had.
   // By id, too. Replay skips the changes of these families up to their
   // sequences.
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
-  ExpiryTime expired_time = 0;  // See VersionEdit.
-  std::vector<ExpiryJump> expiry_jumps;
   // Only ReadManifest sets these: the id of the manifest, where its last valid
   // edit ends (PinState sets that, too), and how many edits it has.
   FileId manifest_id = {};
@@ -66,7 +70,7 @@ struct ManifestState {
   }
 };
 
-inline ExpiredTimes ExpiredTimesOf(const ManifestState& state) {
+inline ExpiredTimes ExpiredTimesOf(const ManifestBasics& state) {
   return {.oldest = state.expired_time, .jumps = state.expiry_jumps};
 }
 // Returns the sequence up to which the tables of a family contain all its
@@ -94,26 +98,15 @@ class ManifestNumbers {
   ManifestNumbers PartFor(const VersionEdit& edit) const;
   void Adopt(const VersionEdit& edit, ManifestNumbers part);
 
-  Features features() const { return common_.features; }
-  const std::string& comparator() const { return common_.comparator; }
-  const FileId& database_id() const { return common_.database_id; }
-  uint64_t min_log_number() const { return common_.min_log_number; }
-  uint64_t next_file_number() const { return common_.next_file_number; }
-  SequenceNumber flushed_sequence() const { return common_.flushed_sequence; }
-  SequenceNumber last_sequence() const { return common_.last_sequence; }
-  ExpiryTime expired_time() const { return common_.expired_time; }
-  const std::vector<ExpiryJump>& expiry_jumps() const {
-    return common_.expiry_jumps;
-  }
+  const ManifestBasics& basics() const { return basics_; }
   // Of the families whose tables are, or were, ahead of flushed_sequence.
   const std::map<uint32_t, SequenceNumber>& flushed_families() const {
     return flushed_families_;
   }
   // Did a family with this id exist that has been dropped?
   bool WasDropped(uint32_t family) const {
-    return family <= common_.last_family && !HasFamily(family);
+    return family <= basics_.last_family && !HasFamily(family);
   }
-  uint32_t last_family() const { return common_.last_family; }
   // Have the edits set a comparator and an id? The first edit must set both.
   bool complete() const {
     return common_.has_comparator && common_.has_database_id;
@@ -134,25 +127,16 @@ class ManifestNumbers {
   }
   absl::Status CheckTable(const TableMetadata& table) const;
 
-  // All but the column families.
+  // All but the basics and the column families.
   struct Common {
     bool has_comparator = false;
     bool has_database_id = false;
-    Features features = 0;
-    std::string comparator;
-    FileId database_id;
-    uint64_t min_log_number = 0;
-    uint64_t next_file_number = 1;
-    SequenceNumber flushed_sequence = 0;
-    SequenceNumber last_sequence = 0;
-    ExpiryTime expired_time = 0;
-    std::vector<ExpiryJump> expiry_jumps;
-    uint32_t last_family = 0;
     // By number, at or above min_log_number.
     std::map<uint64_t, VersionEdit::LogCreated> logs;
     std::map<uint64_t, VersionEdit::LogClosed> closed_logs;
   };
 
+  ManifestBasics basics_;
   Common common_;
   std::map<uint32_t, VersionEdit::Family> families_;  // By id.
   std::set<std::string> names_;                       // Of these families.

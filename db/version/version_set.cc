@@ -241,10 +241,10 @@ absl::StatusOr<Step> VersionSet::Rep::Begin(const ManifestState& state,
         "a new database needs a comparator name and an id");
   }
   const std::string_view order = deps.source->order.comparator().Name();
-  if (step->numbers.comparator() != order) {
+  if (step->numbers.basics().comparator != order) {
     return absl::InvalidArgumentError(absl::StrCat(
         deps.source->directory, ": is ordered by ",
-        Escape(step->numbers.comparator()), ", not by ", Escape(order)));
+        Escape(step->numbers.basics().comparator), ", not by ", Escape(order)));
   }
   return step;
 }
@@ -388,9 +388,11 @@ VersionEdit VersionSet::Rep::Complete(VersionEdit edit) {
   RaiseTo(last_sequence, edit.LargestSequence());
   ExpiredTimes expired =
       expired_times == nullptr ? ExpiredTimes() : expired_times();
-  const ExpiryTime known = std::max(numbers.expired_time(), edit.expired_time);
+  const ExpiryTime known =
+      std::max(numbers.basics().expired_time, edit.expired_time);
   if (expired.oldest > known ||
-      (expired.oldest == known && expired.jumps != numbers.expiry_jumps())) {
+      (expired.oldest == known &&
+       expired.jumps != numbers.basics().expiry_jumps)) {
     edit.expired_time = expired.oldest;
     edit.expiry_jumps = std::move(expired.jumps);
   }
@@ -550,10 +552,10 @@ void VersionSet::Rep::Show(Step step) {
   flushed_families.merge(flushed);
   dropped_sources.merge(dropped);
   numbers.Adopt(step.edit, std::move(step.numbers));
-  flushed_sequence = numbers.flushed_sequence();
-  features = numbers.features();
-  last_family = numbers.last_family();
-  min_log_number = numbers.min_log_number();
+  flushed_sequence = numbers.basics().flushed_sequence;
+  features = numbers.basics().features;
+  last_family = numbers.basics().last_family;
+  min_log_number = numbers.basics().min_log_number;
   if (manifest != nullptr) manifest_number = manifest->number();
 }
 
@@ -717,8 +719,7 @@ VersionSet::Pinned VersionSet::PinState() const {
 
 ExpiredTimes VersionSet::expired_times() const {
   MutexLock lock(rep_->apply_mu);
-  return {.oldest = rep_->numbers.expired_time(),
-          .jumps = rep_->numbers.expiry_jumps()};
+  return ExpiredTimesOf(rep_->numbers.basics());
 }
 
 void VersionSet::RecordExpiredTimesOf(std::function<ExpiredTimes()> now) {

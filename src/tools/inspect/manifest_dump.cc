@@ -399,10 +399,10 @@ class ManifestDump {
     if (!json()) {
       sink_(absl::StrCat("after ", Counted(edits_, "edit"), ": ",
                          Counted(tables_.size(), "table"), ", next file ",
-                         numbers_.next_file_number(), ", last sequence ",
-                         numbers_.last_sequence()));
+                         numbers_.basics().next_file_number, ", last sequence ",
+                         numbers_.basics().last_sequence));
     }
-    ShowTree(0, numbers_.comparator());
+    ShowTree(0, numbers_.basics().comparator);
     for (const VersionEdit::Family& family : numbers_.ToState().families) {
       if (family.id == 0) continue;
       if (!json()) {
