@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -129,11 +128,13 @@ struct VersionSet::Rep {
   // Set by RaiseLastSequence. Relaxed: it only increases, and a writer whose
   // sequence must be in an edit has raised it before, on the same thread.
   std::atomic<SequenceNumber> last_sequence{0};
+  // Show changes it together with `trees`, and holds both locks then. So either
+  // lock is enough to read it.
+  ManifestNumbers numbers;
 
   Mutex apply_mu ABSL_ACQUIRED_BEFORE(mu);
   std::unique_ptr<ManifestWriter> manifest ABSL_GUARDED_BY(apply_mu);
   SyncedEditWriter synced_edit ABSL_GUARDED_BY(apply_mu);
-  ManifestNumbers numbers ABSL_GUARDED_BY(apply_mu);
   // Those of dropped families stay until another family is created, because
   // jobs may still finish tables of them.
   FamilySources sources ABSL_GUARDED_BY(apply_mu);
@@ -160,13 +161,7 @@ struct VersionSet::Rep {
   // The leader of the writes adds a family, and must not wait for an edit of a
   // job. So the next edit moves these to `sources`.
   FamilySources added_sources ABSL_GUARDED_BY(mu);
-  uint32_t last_family ABSL_GUARDED_BY(mu) = 0;
   std::set<uint32_t> changed_families ABSL_GUARDED_BY(mu);
-  // Of `trees`: the changes up to here are in them.
-  SequenceNumber flushed_sequence ABSL_GUARDED_BY(mu) = 0;
-  std::map<uint32_t, SequenceNumber> flushed_families ABSL_GUARDED_BY(mu);
-  Features features ABSL_GUARDED_BY(mu) = 0;
-  uint64_t min_log_number ABSL_GUARDED_BY(mu) = 0;
   uint64_t manifest_number ABSL_GUARDED_BY(mu) = 0;
   RetiredFiles retired ABSL_GUARDED_BY(mu);
   // Versions that are not current any more, and may still be in use.
@@ -344,7 +339,6 @@ VersionEdit VersionSet::Rep::WithoutDropped(VersionEdit edit,
                                             VersionEdit* left_out) {
   const auto take_out = [this](auto& entries, auto family_of, auto& to) {
     std::erase_if(entries, [&](const auto& entry) {
-      apply_mu.AssertHeld();
       if (!numbers.WasDropped(family_of(entry))) return false;
       to.push_back(entry);
       return true;
@@ -513,7 +507,6 @@ void VersionSet::Rep::Show(Step step) {
   const FamilyVersions old = TreesNamedBy(step.edit);
   std::vector<RetiredFiles::File> gone =
       RetiredFiles::RemovedBy(step.edit, old, step.trees, sources);
-  std::map<uint32_t, SequenceNumber> flushed = step.numbers.flushed_families();
   std::set<uint32_t> dropped(step.edit.dropped_families.begin(),
                              step.edit.dropped_families.end());
   std::set<uint32_t> changed = dropped;
@@ -547,15 +540,8 @@ void VersionSet::Rep::Show(Step step) {
   }
   trees.merge(step.trees);
   changed_families.merge(changed);
-  for (const uint32_t family : dropped) flushed_families.erase(family);
-  for (const auto& [family, sequence] : flushed) flushed_families.erase(family);
-  flushed_families.merge(flushed);
   dropped_sources.merge(dropped);
   numbers.Adopt(step.edit, std::move(step.numbers));
-  flushed_sequence = numbers.basics().flushed_sequence;
-  features = numbers.basics().features;
-  last_family = numbers.basics().last_family;
-  min_log_number = numbers.basics().min_log_number;
   if (manifest != nullptr) manifest_number = manifest->number();
 }
 
@@ -681,18 +667,17 @@ void VersionSet::AddFamily(std::shared_ptr<const TableSource> source) {
 
 uint32_t VersionSet::last_family() const {
   MutexLock lock(rep_->mu);
-  return rep_->last_family;
+  return rep_->numbers.basics().last_family;
 }
 
 VersionSet::Flushed VersionSet::flushed(uint32_t family) const {
   MutexLock lock(rep_->mu);
   const auto tree = rep_->trees.find(family);
   if (tree == rep_->trees.end()) return {};
-  SequenceNumber sequence = rep_->flushed_sequence;
-  const auto ahead = rep_->flushed_families.find(family);
-  if (ahead != rep_->flushed_families.end()) {
+  SequenceNumber sequence = rep_->numbers.basics().flushed_sequence;
+  const auto& all_ahead = rep_->numbers.flushed_families();
+  if (const auto ahead = all_ahead.find(family); ahead != all_ahead.end())
     sequence = std::max(sequence, ahead->second);
-  }
   return {.version = tree->second, .sequence = sequence};
 }
 
@@ -745,12 +730,12 @@ FileId VersionSet::NewFileId() { return rep_->NewFileId(); }
 
 Features VersionSet::features() const {
   MutexLock lock(rep_->mu);
-  return rep_->features;
+  return rep_->numbers.basics().features;
 }
 
 uint64_t VersionSet::min_log_number() const {
   MutexLock lock(rep_->mu);
-  return rep_->min_log_number;
+  return rep_->numbers.basics().min_log_number;
 }
 
 uint64_t VersionSet::manifest_number() const {
