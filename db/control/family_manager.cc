@@ -9,7 +9,6 @@
 #include "db/options/saved_options.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "util/excess.h"
-#include "util/guarded.h"
 #include "util/quiet_log.h"
 
 namespace lissom {

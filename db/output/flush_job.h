@@ -21,7 +21,6 @@
 #define LISSOM_DB_OUTPUT_FLUSH_JOB_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <vector>

@@ -1,6 +1,5 @@
 #include "db/output/operand_writer.h"
 
-#include <cstddef>
 #include <utility>
 
 #include "absl/status/statusor.h"

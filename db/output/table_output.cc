@@ -1,6 +1,5 @@
 #include "db/output/table_output.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "table/format/table_ends.h"
 #include "util/check.h"
-#include "util/search.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

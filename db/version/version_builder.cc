@@ -1,7 +1,6 @@
 #include "db/version/version_builder.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"

@@ -2,13 +2,11 @@
 
 #include <algorithm>
 #include <atomic>
-#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/data_files/file_origin.h"
 #include "db/filename.h"
-#include "db/version/manifest.h"
 #include "db/version/retired_files.h"
 #include "db/version/synced_edit.h"
 #include "db/version/version_builder.h"

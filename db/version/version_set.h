@@ -17,8 +17,6 @@
 #include <functional>
 #include <memory>
 #include <set>
-#include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
