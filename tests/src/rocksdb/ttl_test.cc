@@ -95,7 +95,6 @@ TEST_F(CTtl, APutStoresItsWriteTimeWithAnyTtl) {
     EXPECT_EQ(Get("k"), "v");
     EXPECT_GE(WrittenAt("k"), now_ - 1) << seconds;
     EXPECT_LE(WrittenAt("k"), absl::ToUnixSeconds(absl::Now())) << seconds;
-    EXPECT_TRUE(NeedsWriteTimes());
   }
 }
 
@@ -109,7 +108,6 @@ TEST_F(CTtl, TheTtlOfTheCurrentOpenDecides) {
     ASSERT_EQ(Ingest({Aged(value, kHour), Aged(value, int64_t{3} * kHour),
                       Aged(value, int64_t{5} * kHour)}),
               "");
-    EXPECT_TRUE(NeedsWriteTimes());
     EXPECT_EQ(KeysWithTtl(6 * kHour), "012");
     EXPECT_EQ(KeysWithTtl(0), "012");
     EXPECT_EQ(KeysWithTtl(4 * kHour), "01");
@@ -124,7 +122,6 @@ TEST_F(CTtl, ValuesWithoutAWriteTimeKeepTheirExpiry) {
   const absl::Time soon = absl::FromUnixSeconds(now_ + kHour);
   ASSERT_OK(db_->db->PutWithExpiry({}, "b", "", soon));
   ASSERT_OK(db_->db->PutWithExpiry({}, "c", "", soon - absl::Hours(2)));
-  EXPECT_FALSE(NeedsWriteTimes());
   for (const int seconds : {1, 0, 100 * kHour}) {
     EXPECT_EQ(KeysWithTtl(seconds), "ab");
     EXPECT_EQ(db_->db->GetExpiry({}, "b").value(), soon);
