@@ -33,6 +33,8 @@ struct RangeDeleteBlocks {
       LISSOM_ASSIGN_OR_RETURN(block, all.Fetch(next++, kCompactionReads));
       return &block->set;
     }
+    block = nullptr;
+    pin = {};
     return nullptr;
   }
 

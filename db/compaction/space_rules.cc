@@ -146,8 +146,10 @@ struct GarbageSearch {
       const bool is_cheap = takes_overwrites && n < kLastLevel;
       for (const auto& table : level.with_removable) Judge(n, table);
       // Their files have dead bytes, even if their level is no longer due.
-      for (const auto& table : level.partial)
+      for (const auto& table : level.partial) {
+        if (conditions.interrupts) break;  // That would not help level 0.
         found.push_back({n, table, Reason::kLevelSize, Garbage::kOptional});
+      }
       if (!HasCome(OldFrom(options, n, level.oldest)) && !is_cheap) continue;
       for (const auto& table : level.tables) {
         if (is_cheap)

@@ -509,7 +509,6 @@ absl::Status Backpressure::CheckLimit(uint64_t bytes) {
 
 absl::Status Backpressure::MakeRoom(const WaitLimit& wait_limit,
                                     const WriteRequest* request) {
-  const Keyspaces due = budget_.TakeDue(request);
   const bool is_large = wait_limit.large_bytes != 0;
   // The writes to a family whose full memtable cannot be sealed now wait
   // outside the queue. A large batch keeps its place, because there smaller
@@ -519,10 +518,12 @@ absl::Status Backpressure::MakeRoom(const WaitLimit& wait_limit,
     MutexLock lock(deps_.mu);
     for (const FamilyShare& share : shares) {
       Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
-      if (keyspace != nullptr && budget_.IsStopped(*keyspace))
-        return SentBackError();
+      if (keyspace == nullptr || !budget_.IsStopped(*keyspace)) continue;
+      budget_.NoteStopped();
+      return SentBackError();
     }
   }
+  const Keyspaces due = budget_.TakeDue(request);
   LISSOM_RETURN_IF_ERROR(WaitAndSeal(due, wait_limit));
   // The memtable that was just sealed may be large, too.
   return is_large && !due.empty() ? WaitAndSeal(/*sealing=*/{}, wait_limit)

@@ -61,14 +61,16 @@ Keyspaces MemtableBudget::TakeDue(const WriteRequest* request) {
                               LISSOM_DB_LOCKED { return IsStopped(*keyspace); };
   // The writes to a stopped family wait outside the queue, and hold up no other
   // family. Only a large batch waits in the queue.
-  if (!is_large && std::erase_if(due, is_stopped) != 0) {
-    deps_.state.throttle().Set(StallCause::kMemtables, 1);
-    deps_.writes.NeedRoom();  // So the next leader looks at them again.
-  }
+  if (!is_large && std::erase_if(due, is_stopped) != 0) NoteStopped();
   if (std::exchange(seal_largest_, false) && due.empty()) due = Largest();
   AddKeepersOfWals(&due);
   // A large batch would have to wait until the requested ones are flushed.
   return due.empty() && !is_large ? RequestedWithRoom() : due;
+}
+
+void MemtableBudget::NoteStopped() {
+  deps_.state.throttle().Set(StallCause::kMemtables, 1);
+  deps_.writes.NeedRoom();  // So the next leader looks at the family again.
 }
 
 Keyspaces MemtableBudget::TakeExcess() {

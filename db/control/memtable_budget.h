@@ -72,6 +72,8 @@ class MemtableBudget final : public MemtableMemory::Member {
   bool IsStopped(Keyspace& keyspace) const LISSOM_DB_LOCKED {
     return keyspace.active_is_full() && !MaySeal({&keyspace});
   }
+  // The leader has left the memtable of such a family as it is.
+  void NoteStopped() LISSOM_DB_LOCKED;
   // Do the memtables that are being flushed need so much memory that all writes
   // must wait? Every flush ends at some time, and the wait with it.
   // `large_bytes` as in WaitLimit.

@@ -68,6 +68,7 @@ class ReopenedFile final : public RandomAccessFile {
   }
 
   absl::StatusOr<uint64_t> Size() const override {
+    if (is_kept()) return kept_->Size();
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> file,
                             Open({.kind = IoContext::Kind::kTable}));
     return file->Size();
