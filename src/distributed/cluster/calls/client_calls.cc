@@ -266,7 +266,9 @@ void ClientCalls::Resume(PartitionNumber partition) {
 
 void ClientCalls::TrySilentServer(ServerNumber server,
                                   const PendingCall& pending) {
-  if (turn_.ShouldTry(server, pending.partition))
+  // An answer from this server itself would forward the call again at once.
+  if (server != turn_.options.self &&
+      turn_.ShouldTry(server, pending.partition))
     turn_.Ping(server, pending.partition);
 }
 

@@ -83,7 +83,7 @@ TEST_F(AlarmsTest, TheTextHasATableAndTheAlarms) {
   EXPECT_THAT(
       ToLines(status_),
       ElementsAre(
-          HasSubstr("server 1 is ready"), HasSubstr("level 2, 64 partitions"),
+          HasSubstr("server 1 is ready"), HasSubstr("level 5, 64 partitions"),
           "server  address  place  weight  partitions  load  disk  state",
           "1       s1       /a??b  1       64          0%    0%    up, voter",
           "2       s2       -      1       64          0%    0%    up, voter",

@@ -125,8 +125,8 @@ TEST_F(TransferTest, ALargeCopyMovesFastOnAFastLink) {
   EXPECT_EQ(Stored(4, 'd'), Stored(3, 'd'));
 }
 
-// The leader tells its successor that it has no write under way. If that
-// message is lost, the successor waits.
+// The leader nominates its successor when it has no write under way. If the
+// successor misses that message, the next call brings it the nomination.
 TEST_F(TransferTest, TheNextLeaderBeginsAtOnce) {
   for (const bool is_lost : {false, true}) {
     SetReplicas({{3}, {1}, {2}});
@@ -140,11 +140,7 @@ TEST_F(TransferTest, TheNextLeaderBeginsAtOnce) {
     const Time begin = now_;
     Submit(Kind::kSet, "k7", "w");
     while (answered_ < calls_) Run(absl::Milliseconds(1));
-    if (is_lost) {
-      EXPECT_GT(now_ - begin, absl::Milliseconds(20));
-    } else {
-      EXPECT_LT(now_ - begin, absl::Milliseconds(10));
-    }
+    EXPECT_LT(now_ - begin, absl::Milliseconds(10)) << is_lost;
   }
 }
 
