@@ -2,9 +2,10 @@
 // restore. It gives each table and blob file a second name, a hard link. If it
 // cannot link a file, it copies the file and verifies its checksums.
 //
-//   directory, LOCK, CURRENT.unfinished         sync: directory, its parent
-//   tables, options, manifest, empty CURRENT    sync: options, manifest,
-//   directory the line in CURRENT                         sync: CURRENT
+//   directory, LOCK, CURRENT.unfinished        sync: directory, its parent
+//   tables, options, manifest, empty CURRENT   sync: options, manifest,
+//                                                    directory
+//   the line in CURRENT                        sync: CURRENT
 //   CURRENT.unfinished and LOCK are removed
 //
 // The checkpoint is complete when CURRENT is valid, and all other files are
