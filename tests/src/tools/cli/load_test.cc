@@ -71,7 +71,7 @@ TEST(Load, ALargeUnsortedInputStopsAtABrokenRecordLikeASmallOne) {
   const std::string said = shell.Run("lissom load db in.tsv --create");
   EXPECT_THAT(said, ::testing::HasSubstr("9,000 of 15,000 records replaced"));
   EXPECT_THAT(said, ::testing::HasSubstr("before: 15,000; '--skip 15000'"));
-  EXPECT_EQ(shell.Run("grep -alr 'ingested tables' db | grep -c MANIFEST; "
+  EXPECT_EQ(shell.Run("grep -c -m 1 ' ingested [0-9]* tables' db/LOG; "
                       "ls db | grep -c BULK || true"),
             "1\n0\n");
   const auto db = DB::OpenReadOnly({}, directory + "db").value();
