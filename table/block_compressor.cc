@@ -31,10 +31,12 @@ bool RowsSuit(uint64_t by_rows, uint64_t by_hashes) {
   return by_rows <= by_hashes + by_hashes / 12;
 }
 
-// After a long run of attempts in vain, only some more are made.
-bool IsTurnToTry(uint64_t in_vain, uint64_t long_run) {
-  constexpr uint64_t kOneIn = 7;  // Few data have this period.
-  return in_vain < long_run || in_vain % kOneIn == 0;
+// After a long run of failed attempts, only some more are made, and after a
+// very long run even fewer. The periods are primes, which few data have.
+bool IsTurnToTry(uint64_t failures, uint64_t long_run) {
+  constexpr uint64_t kVeryLongRun = 512;
+  return failures < long_run ||
+         failures % (failures < kVeryLongRun ? 7 : 61) == 0;
 }
 
 // Packed values save compactions so much time that they may take more space.
@@ -104,7 +106,8 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
   const bool fine = for_zstd_ != nullptr
                         ? lissom::Compress(*for_zstd_, raw, out)
                         : lissom::Compress(compression_.level(), raw, out);
-  if (!fine || !MayStore(raw.size(), out->size())) return Codec::kNone;
+  if (!fine || !MayStore(raw.size(), out->size(), least_saving()))
+    return Codec::kNone;
   return for_zstd_ != nullptr ? Codec::kZstdDictionary : Codec::kZstd;
 }
 
@@ -191,7 +194,7 @@ Codec BlockCompressor::AsWhole(std::string_view draft, std::string* out) {
   const std::string_view raw = RawOf(draft).value_or("");
   if (raw.empty()) return Codec::kNone;  // The builder reports that.
   if (encoder_ == nullptr || !WithFrames(raw, out) ||
-      !MayStore(raw.size(), out->size())) {
+      !MayStore(raw.size(), out->size(), least_saving())) {
     return WithZstd(raw, out);
   }
   if (static_cast<double>(out->size()) >
@@ -289,7 +292,7 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     const std::string_view block = blocks[i * kTrialStride];
     const bool framed =
         framer_.Build(*trial.encoder, block, &other_, by_rows) &&
-        MayStore(block.size(), other_.size());
+        MayStore(block.size(), other_.size(), least_saving());
     trial.bytes += framed ? other_.size() : plain[i];
   }
   return trial;

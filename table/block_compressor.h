@@ -67,6 +67,9 @@ class BlockCompressor {
   BlockCompressor Twin() const;
   // False: most blocks are copied, or stored as they are without an attempt.
   bool has_work() const;
+  LeastSaving least_saving() const {
+    return packer_ != nullptr ? packer_->least_saving() : LeastSaving::kEighth;
+  }
   // Does a block take ten times as long as by default, or more?
   bool is_slow() const { return compression_.level() > 6; }
 

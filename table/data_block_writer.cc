@@ -151,7 +151,7 @@ bool DataBlockWriter::SeemsWorthCompressing(std::string_view value) {
     }
     shrunk += compressed_.size();
   }
-  return IsWorthStoring(kLargeEntryBytes, shrunk);
+  return IsWorthStoring(kLargeEntryBytes, shrunk, compressor_.least_saving());
 }
 
 absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
@@ -166,7 +166,7 @@ absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
       key.user_key.size() + value.size() >= kLargeEntryBytes &&
       SeemsWorthCompressing(value) &&
       Compress(options_.compression.level(), std::span(pieces).first(3),
-               raw_size - raw_size / 8, &shrunk) &&
+               MaxShrunkSize(raw_size, compressor_.least_saving()), &shrunk) &&
       raw_size <= MaxRawSize(shrunk.size())) {
     pieces = {std::string_view(shrunk.data(), shrunk.size())};
     codec = Codec::kZstd;

@@ -132,10 +132,11 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
   if (aim == CompactionAim::kNoRemains)
     retirement.emplace(DictionariesOf(deps.source));
   std::optional<Packing> packing = PackingOfLevel(deps, options, output_level);
-  if (!packing.has_value() || packing->known == nullptr) return packing;
+  if (!packing.has_value()) return packing;
+  packing->saves_space = aim == CompactionAim::kNoGrowth;
+  if (packing->known == nullptr) return packing;
   packing->known =
       aim == CompactionAim::kSmallTables ? nullptr : packing->known->Copy();
-  packing->saves_space = aim == CompactionAim::kNoGrowth;
   return packing;
 }
 

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -59,15 +60,23 @@ std::string MakeBlockDictionary(const Compression& compression,
                                 std::span<const std::string_view> blocks,
                                 bool is_all);
 
-// True if a block of `raw` bytes should be stored compressed when its
-// compressed size is `shrunk`. A block that does not shrink by at least an
-// eighth is stored uncompressed.
-constexpr bool IsWorthStoring(size_t raw, size_t shrunk) {
-  return shrunk <= raw - raw / 8 && shrunk < raw;
+// The share of its bytes that a block or a value must save to be stored
+// compressed. The value is the denominator.
+enum class LeastSaving : uint8_t { kEighth = 8, kQuarter = 4 };
+
+// Returns the largest compressed size of `raw` bytes that saves enough.
+constexpr size_t MaxShrunkSize(size_t raw, LeastSaving saving) {
+  return raw - raw / static_cast<size_t>(saving);
 }
-// The same, and a reader would accept such a block.
-constexpr bool MayStore(size_t raw, size_t shrunk) {
-  return IsWorthStoring(raw, shrunk) && raw <= MaxRawSize(shrunk);
+// True if `raw` bytes should be stored compressed when their compressed size is
+// `shrunk`.
+constexpr bool IsWorthStoring(size_t raw, size_t shrunk,
+                              LeastSaving saving = LeastSaving::kEighth) {
+  return shrunk <= MaxShrunkSize(raw, saving) && shrunk < raw;
+}
+// True if that is so, and a reader would also accept such a block.
+constexpr bool MayStore(size_t raw, size_t shrunk, LeastSaving saving) {
+  return IsWorthStoring(raw, shrunk, saving) && raw <= MaxRawSize(shrunk);
 }
 
 }  // namespace lissom

@@ -67,7 +67,7 @@ struct Packing {
   std::shared_ptr<DictionaryPool> pool = nullptr;
   std::shared_ptr<BlockCache> cache = nullptr;
   // The table must not be larger than those that its values come from. So
-  // values that had frames keep them.
+  // values that had frames keep them, and small savings count too.
   bool saves_space = false;
   // Both in seconds. 0: dictionaries of any age may be used.
   uint64_t now = 0;

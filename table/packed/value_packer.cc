@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "table/block/block_dictionary.h"
 #include "table/block/single_entry.h"
 #include "util/memory/compression.h"
 #include "util/search.h"
@@ -122,8 +121,9 @@ CompressedValue ValuePacker::Compress(std::string_view value) {
     result.dictionary = chooser_.dictionary();
     result.bytes = chooser_.encoder().Encode(value);
   }
-  return IsWorthStoring(value.size(), result.bytes.size()) ? result
-                                                           : CompressedValue();
+  return IsWorthStoring(value.size(), result.bytes.size(), least_saving())
+             ? result
+             : CompressedValue();
 }
 
 bool ValuePacker::UnpacksTo(const CompressedValue& compressed,
@@ -133,10 +133,12 @@ bool ValuePacker::UnpacksTo(const CompressedValue& compressed,
   return !Unpack(compressed, scratch_.data()) && scratch_.starts_with(value);
 }
 
+// The block needs to save only an eighth, so that values that were packed with
+// that limit are still copied, and their tables do not grow.
 bool ValuePacker::Pack(std::string* out) {
   if (has_only_copies_) {
     out->assign(draft_);
-    return MayStore(block_.raw_size(), out->size());
+    return MayStore(block_.raw_size(), out->size(), LeastSaving::kEighth);
   }
   builder_.Clear();
   size_t raw_bytes = 0;  // Of the values for the dictionary.
@@ -163,7 +165,7 @@ bool ValuePacker::Pack(std::string* out) {
   if (raw_bytes != 0) chooser_.NoteResult(raw_bytes, stored_bytes);
   if (builder_.empty()) return false;
   FinishBlock(out);
-  return MayStore(block_.raw_size(), out->size());
+  return MayStore(block_.raw_size(), out->size(), LeastSaving::kEighth);
 }
 
 void ValuePacker::FinishBlock(std::string* out) {

@@ -19,6 +19,7 @@
 #include <utility>
 #include <vector>
 
+#include "table/block/block_dictionary.h"
 #include "table/packed/dictionary_chooser.h"
 #include "table/packed/known_dictionaries.h"
 #include "table/packed/packed_block.h"
@@ -53,6 +54,11 @@ class ValuePacker {
   // drafts. Until then no result uses one.
   void UseDictionaries(std::span<const std::string_view> drafts);
   bool saves_space() const { return packing_.saves_space; }
+  // For all that the table compresses itself. A smaller saving than 25% is not
+  // worth the time that each read needs to decode it, unless space is short.
+  LeastSaving least_saving() const {
+    return saves_space() ? LeastSaving::kEighth : LeastSaving::kQuarter;
+  }
 
   enum class Content : uint8_t {
     kUnsuited,    // Its entries are small, or mostly keys or operands.

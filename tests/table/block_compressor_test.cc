@@ -92,6 +92,30 @@ TEST_F(AutoCompressionTest, TriesFewBlocksAfterMuchNoiseUntilOneShrinks) {
   }
 }
 
+TEST_F(AutoCompressionTest, TriesEvenFewerBlocksAfterVeryMuchNoise) {
+  for (int i = 0; i < 550; ++i) ASSERT_EQ(CodecFor(noise_), Codec::kNone);
+  int skipped = 0;
+  while (CodecFor(rows_) == Codec::kNone) ASSERT_LT(++skipped, 61);
+  EXPECT_GT(skipped, 7);
+}
+
+// The last 20% of each value repeat its start.
+TEST_F(AutoCompressionTest, LeavesASavingBelowAQuarterUnlessSpaceIsShort) {
+  const std::string block = BlockOf([this] {
+    const std::string noise = Noise(random_, 800, 256);
+    return noise + noise.substr(0, 200);
+  });
+  const auto codec_with = [&](Compression compression,
+                              const std::optional<Packing>& packing) {
+    return BlockCompressor(compression, packing).Compress(block, &stored_);
+  };
+  EXPECT_EQ(codec_with(Compression::Auto(), Packing{}), Codec::kNone);
+  EXPECT_EQ(codec_with(Compression::Auto(), Packing{.saves_space = true}),
+            Codec::kZstd);
+  EXPECT_EQ(codec_with(Compression::Frames(), std::nullopt), Codec::kZstd);
+  EXPECT_EQ(codec_with(Compression::Zstd(1), std::nullopt), Codec::kZstd);
+}
+
 TEST_F(AutoCompressionTest, GivesRowsFramesThatAreSmallerThanZstd) {
   const std::string raw = BlockOf(rows_);
   ASSERT_EQ(compressor_.Compress(raw, &stored_), Codec::kZstd);

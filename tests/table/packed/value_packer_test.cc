@@ -37,6 +37,26 @@ class ValuePackerTest : public testing::Test {
     const std::string_view drafts[] = {Draft(300, 600)};
     packer.UseDictionaries(drafts);
   }
+  // Trains packer_ on random values of 1,000 bytes, and lets it take them.
+  void TakeRandomBytes(size_t key_bytes, uint64_t alphabet) {
+    const auto random_bytes = [&](size_t size) {
+      std::string bytes(size, ' ');
+      for (char& byte : bytes)
+        byte = static_cast<char>(' ' + random_.Uniform(alphabet));
+      return bytes;
+    };
+    DataBlockBuilder builder;
+    for (int i = 0; i < 200; ++i) {
+      const std::string key =
+          std::to_string(1000 + i) + random_bytes(key_bytes);
+      builder.Add({key, PackTrailer(1, EntryKind::kPut)}, KeyHash(key),
+                  random_bytes(1000));
+    }
+    builder.Finish(&draft_);
+    const std::string_view drafts[] = {draft_};
+    packer_.UseDictionaries(drafts);
+    ASSERT_EQ(packer_.Take(draft_), Content::kNewValues);
+  }
   SharedDictionary DictionaryWith(const std::string& history) const {
     return packing_.pool->Share(TrainFrameDictionary({}, history).Encode(),
                                 nullptr);
@@ -89,6 +109,25 @@ TEST_F(ValuePackerTest, ToSaveSpaceItPassesCopiesOnButPacksNothingNew) {
   ASSERT_EQ(next.Take(packed), Content::kCopies);
   std::string again;
   ASSERT_TRUE(next.Pack(&again));
+  EXPECT_EQ(again, packed);
+}
+
+// Prefix codes save about 15% of random printable bytes, as in YCSB's values.
+TEST_F(ValuePackerTest, PacksNoValueThatSavesLessThanAQuarter) {
+  TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/95);
+  std::string packed;
+  EXPECT_FALSE(packer_.Pack(&packed));
+}
+
+// Releases up to 0.7.0 also packed values with such a saving.
+TEST_F(ValuePackerTest, CopiesABlockThatSavesLessThanAQuarter) {
+  TakeRandomBytes(/*key_bytes=*/280, /*alphabet=*/48);
+  std::string packed;
+  ASSERT_TRUE(packer_.Pack(&packed));
+  ASSERT_GT(packed.size(), draft_.size() * 3 / 4);
+  ASSERT_EQ(packer_.Take(packed), Content::kCopies);
+  std::string again;
+  ASSERT_TRUE(packer_.Pack(&again));
   EXPECT_EQ(again, packed);
 }
 
