@@ -37,7 +37,7 @@ size_t Count(const RepairReport& report, Kind kind) {
                     [kind](const HurtRange& its) { return its.kind == kind; }));
 }
 
-// kUnconfirmed does not count: these tests have no case that needs it.
+// kUnconfirmed does not count, because it covers all keys.
 bool IsReported(const RepairReport& report, const Content::key_type& key) {
   return std::any_of(
       report.hurt.begin(), report.hurt.end(), [&key](const HurtRange& range) {
@@ -182,6 +182,22 @@ TEST_F(RepairTest, LosesNothingWithCurrentOrTheManifest) {
     }
   }
   ExpectExactWithoutManifest(disk_);
+}
+
+// No file shows that the table with the delete has existed.
+TEST_F(RepairTest, WithoutAManifestTheReportNamesAllKeys) {
+  Must(db_->Put({}, "deleted", "x"));
+  Must(db_->Flush());
+  Must(db_->Delete({}, "deleted"));
+  Must(db_->Flush());
+  Close();
+  Must(disk_->RemoveFile(FilesWith(*disk_, ".sst").back(), {}));
+  RemoveAll(*disk_, "MANIFEST");
+  const RepairReport report = Must(DB::Repair(options_, "/db"));
+  EXPECT_TRUE(std::ranges::any_of(report.hurt, [](const HurtRange& range) {
+    return range.kind == Kind::kUnconfirmed && range.family.empty() &&
+           !range.first.has_value() && !range.last.has_value();
+  }));
 }
 
 TEST_F(RepairTest, ReportsAllThatAnyDamageChanges) {
