@@ -97,6 +97,16 @@ absl::Status NoteLoggedBatch(std::string_view batch, ManifestState& state) {
       "write batch: it changes a column family that never existed");
 }
 
+// Returns the settings of a column family that decide what reads return.
+std::string ResultSettings(const SavedOptions& saved, const std::string& name) {
+  std::string text;
+  for (const SavedOptions::Change& setting : saved.ChangesIn({}, name)) {
+    if (ChangesResults(setting.name))
+      absl::StrAppend(&text, ToAbsl(setting.name), "=", setting.saved, "\n");
+  }
+  return text;
+}
+
 class Repairer {
  public:
   Repairer(const Options& options, const std::string& path)
@@ -274,11 +284,19 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(job_.SetState(survey.State()));
     ManifestState& state = job_.state();
     if (!remains_.has_state) state.database_id = job_.NewFileId();
-    // The edits that are lost may have changed settings, which OPTIONS has too.
     const absl::StatusOr<SavedOptions> saved =
         ReadSavedOptions(job_.files(), job_.directory(), ManifestState());
+    if (!absl::IsDataLoss(saved.status()))
+      LISSOM_RETURN_IF_ERROR(saved.status());
+    saved_ = saved.value_or(SavedOptions());
+    // The edits that are lost may have changed settings, which OPTIONS has too.
+    // But no edit changes ResultSettings, so OPTIONS is older if those differ.
+    SavedOptions recorded;
+    recorded.Adopt(state);
     for (VersionEdit::Family& family : state.families) {
-      if (saved.ok() && saved->Has(job_.NameOf(family.id)))
+      const std::string name = job_.NameOf(family.id);
+      if (saved_.Has(name) &&
+          ResultSettings(saved_, name) == ResultSettings(recorded, name))
         family.settings.reset();
     }
     NoteFamiliesOfLogs();
@@ -414,7 +432,7 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(logs_->WriteTables(tables_));
     if (!has_levels_) {
       ReportDoubtfulReplays();
-      LISSOM_RETURN_IF_ERROR(ReportDoubtfulFamilies());
+      ReportDoubtfulFamilies();
     }
     log_damage_.Update(logs_->loss());
     if (!log_damage_.ok()) {
@@ -444,20 +462,13 @@ class Repairer {
 
   // A drop removes the tables of a family, but its changes stay in the logs.
   // And an iterator may have kept the tables.
-  absl::Status ReportDoubtfulFamilies() {
-    const absl::StatusOr<SavedOptions> saved =
-        ReadSavedOptions(job_.files(), job_.directory(), ManifestState());
-    if (!absl::IsDataLoss(saved.status()) &&
-        !absl::IsInvalidArgument(saved.status())) {
-      LISSOM_RETURN_IF_ERROR(saved.status());
-    }
-    const bool has_names = saved.ok() && saved->Has(job_.NameOf(0));
+  void ReportDoubtfulFamilies() {
     std::set<uint32_t> alive = {0};
     for (const SavedTable& table : tables_) {
       if (table.from == SavedTable::From::kLogs) continue;
       const std::string name = job_.NameOf(table.meta.family);
-      if (alive.insert(table.meta.family).second && has_names &&
-          !saved->Has(name)) {
+      if (alive.insert(table.meta.family).second &&
+          saved_.Has(job_.NameOf(0)) && !saved_.Has(name)) {
         job_.Hurt({.kind = HurtRange::Kind::kOlderValues,
                    .family = name,
                    .reason = "OPTIONS does not name this column family; a lost "
@@ -471,7 +482,6 @@ class Repairer {
                 "only the WAL has keys of this column family; a lost edit may "
                 "have dropped it");
     }
-    return absl::OkStatus();
   }
 
   // kDataLoss: the tables cannot be in their levels.
@@ -564,6 +574,7 @@ class Repairer {
   NumberedFiles present_;  // Without the logs in flushed_logs_.
   std::vector<uint64_t> flushed_logs_;
   ManifestRemains remains_;
+  SavedOptions saved_;       // From OPTIONS, if the manifest is not intact.
   bool has_levels_ = false;  // The manifest says which tables count, and where.
   // A log has the marker of an ingestion that the manifest does not have.
   bool lacks_ingestion_ = false;

@@ -299,6 +299,23 @@ TEST_P(EitherWay, ARepairKeepsAChangeThatTheManifestHasLost) {
             512u);
 }
 
+TEST_P(EitherWay, ARepairDoesNotTakeAnExpiryFromAnOutdatedFile) {
+  OpenWithCarts();
+  const std::string outdated = Must(memory_->GetBytes("/db/OPTIONS"));
+  options_.column_families["carts"].expire_after = absl::InfiniteDuration();
+  Open();
+  db_.reset();
+  options_.column_families.clear();
+  Must(memory_->SetBytes("/db/OPTIONS", outdated));
+  const std::string manifest =
+      db_on_disk::FilesWith(*memory_, "MANIFEST").at(0);
+  Must(memory_->Truncate(manifest,
+                         Must(memory_->GetBytes(manifest)).size() - 1));
+  ASSERT_TRUE(Must(DB::Repair(options_, "/db")).repaired);
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+}
+
 TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
   OpenWithCarts();
   Must(db_->CreateColumnFamily({}, "secret"));
