@@ -102,8 +102,7 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   // Logs that are kept for feeds may exceed a lower limit.
   if (changes.contains("max_space_bytes"))
     Quietly([this] { deps_.cleaner.DeleteObsoleteFiles(); });
-  Save(When::kSoon);
-  return absl::OkStatus();
+  return Save(When::kSoon);
 }
 
 void Tuner::ReadLimits(DBOptions& options) const {
@@ -201,7 +200,7 @@ void Tuner::NoteFamilies() {
     MutexLock lock(deps_.mu);
     is_copy_stale_ = true;
   }
-  Save(When::kSoon);
+  Save(When::kSoon).IgnoreError();
 }
 
 void Tuner::NoteRestart() {
@@ -211,7 +210,7 @@ void Tuner::NoteRestart() {
   });
 }
 
-void Tuner::Save(When when) {
+absl::Status Tuner::Save(When when) {
   constexpr size_t kFewFamilies = 16;
   // A listener that changes options must not run on this thread meanwhile.
   QueueScope scope;
@@ -219,12 +218,14 @@ void Tuner::Save(When when) {
   bool copies = false;
   {
     MutexLock lock(deps_.mu);
-    if (is_saving_) {
-      // A task of the executor must not wait for a thread that may need one.
-      if (when == When::kNow) return SetTimer();
-      deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
+    // A task of the executor must not wait for a thread that may need one.
+    if (is_saving_ && when == When::kNow) {
+      SetTimer();
+      return absl::OkStatus();
     }
-    if (deps_.state.closing() && when != When::kAtClose) return;
+    if (is_saving_)
+      deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
+    if (deps_.state.closing() && when != When::kAtClose) return ClosedError();
     if (when == When::kSoon && deps_.families.all().size() - 1 > kFewFamilies) {
       SetTimer();
     } else {
@@ -241,10 +242,10 @@ void Tuner::Save(When when) {
     is_saving_ = false;
     deps_.state.SignalAll();
   }
-  status.Update(copied);
-  if (status.ok()) return;
+  if (status.ok() && copied.ok()) return status;
   LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
-             "could not save the options: ", status);
+             "could not save the options: ", status.ok() ? copied : status);
+  return status;
 }
 
 void Tuner::SetTimer() {
@@ -255,7 +256,7 @@ void Tuner::SetTimer() {
           MutexLock lock(deps_.mu);
           has_timer_ = false;
         }
-        Save(When::kNow);
+        SaveNow();
       });
 }
 

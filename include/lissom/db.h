@@ -498,7 +498,9 @@ class LISSOM_EXPORT DB final {
   // use_saved_options is set, or the family is not listed in
   // Options::column_families.
   // kInvalidArgument: a name is unknown, the option cannot be changed, or its
-  // value is invalid.
+  // value is invalid. If a write would fail (see Resume), a changed setting
+  // takes effect but cannot be saved until writes resume, so the call fails,
+  // too.
   absl::Status SetOptions(const std::map<std::string, std::string>& changes);
   absl::Status SetOptions(const ColumnFamily& family,
                           const std::map<std::string, std::string>& changes);
