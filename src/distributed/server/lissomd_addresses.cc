@@ -23,9 +23,10 @@ absl::Status CheckClientPort(std::string_view option, uint16_t port) {
       std::numeric_limits<uint16_t>::max() - kServerPortOffset;
   if (port <= kMaxClientPort) return absl::OkStatus();
   return UsageError(
-      option, absl::StrCat("servers meet each other on the port for clients + ",
-                           kServerPortOffset, ", so that port is at most ",
-                           kMaxClientPort, ", not ", port));
+      option,
+      absl::StrCat("servers connect to each other on the client port + ",
+                   kServerPortOffset, ", so the client port must be at most ",
+                   kMaxClientPort, ", not ", port));
 }
 
 absl::StatusOr<HostAddress> ParseClientAddress(std::string_view option,
@@ -113,8 +114,9 @@ absl::StatusOr<std::vector<std::string>> ParseServers(const Flags& flags,
   for (const std::string& server : servers) {
     if (!for_clients.contains(server)) continue;
     return UsageError(
-        kOption, absl::StrCat("one server would meet the others at ", server,
-                              ", where another one has its clients"));
+        kOption,
+        absl::StrCat("one server would listen for other servers at ", server,
+                     ", which is the client address of another server"));
   }
   if (for_clients.contains(self.ToString())) return servers;
   return UsageError(

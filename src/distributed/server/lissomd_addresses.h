@@ -1,5 +1,5 @@
 // The flags of lissomd that are addresses, and the rule for who may listen
-// where. People type the ports for clients; servers meet on those plus 10000.
+// where. Users give client ports; servers connect to those plus 10000.
 #ifndef LISSOM_SRC_DISTRIBUTED_SERVER_LISSOMD_ADDRESSES_H_
 #define LISSOM_SRC_DISTRIBUTED_SERVER_LISSOMD_ADDRESSES_H_
 

@@ -23,7 +23,7 @@ constexpr char kFooter[] =
     "The commands LISSOM LEAVE and LISSOM REPLACE remove a server, and LISSOM\n"
     "STATUS shows all.\n"
     "\n"
-    "Servers meet each other on the port for clients + 10000.\n"
+    "Servers connect to each other on the client port + 10000.\n"
     "SIGINT and SIGTERM stop the server. SIGHUP reloads users and "
     "certificates.\n"
     "\n"

@@ -37,8 +37,8 @@ absl::Status WithPorts(const absl::Status& status,
   if (!absl::StrContains(status.message(), host)) return status;
   return absl::Status(status.code(),
                       absl::StrCat(status.message(),
-                                   " (Servers meet each other on the port "
-                                   "for clients + 10000.)"));
+                                   " (Servers connect to each other on the "
+                                   "client port + 10000.)"));
 }
 
 }  // namespace

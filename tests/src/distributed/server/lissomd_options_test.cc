@@ -180,8 +180,8 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
       {{"--listen=otter:1"}, "--listen: \"otter:1\" is not a numeric"},
       {{"--listen=0.0.0.0:1"}, "--listen: 0.0.0.0 stands for all addresses"},
       {{"--listen=127.0.0.1:55536"},
-       "--listen: servers meet each other on the port for clients + 10000, so "
-       "that port is at most 55535, not 55536"},
+       "--listen: servers connect to each other on the client port + 10000, "
+       "so the client port must be at most 55535, not 55536"},
       {{"--listen=10.0.0.1:1"},
        "--listen: other machines can reach 10.0.0.1:1"},
       {{"--servers=" + three},
@@ -191,10 +191,12 @@ TEST(LissomdOptions, WrongOnesAreRefusedByName) {
        "--servers: 127.0.0.1:6379 is listed twice"},
       {{"--servers=127.0.0.1:6379,,"}, "--servers: \"\" is not an IP address"},
       {{"--servers=127.0.0.1:0"}, "--servers: others must know the port"},
-      {{"--servers=127.0.0.1:60000"}, "--servers: servers meet each other on"},
+      {{"--servers=127.0.0.1:60000"},
+       "--servers: servers connect to each other on"},
       {{"--servers=127.0.0.1:6379,127.0.0.1:7"}, "two servers cannot form a"},
       {{"--servers=127.0.0.1:6379,127.0.0.1:16379,127.0.0.1:7"},
-       "--servers: one server would meet the others at 127.0.0.1:16379, where"},
+       "--servers: one server would listen for other servers at "
+       "127.0.0.1:16379, which"},
       {{"--listen=127.0.0.1:7001", "--servers=" + three, "--copies=2"},
        "the number of copies must be 1, 3, 5 or 7, not 2"},
       {{"--listen=127.0.0.1:7001", "--servers=" + three, "--partitions=65"},

@@ -132,7 +132,7 @@ TEST_F(LissomdTest, ThreeOfThemAreOneStore) {
     LissomdProcess moved(
         {"--dir", Three()[0][2], "--listen", absl::StrCat(host, ":0")});
     EXPECT_EQ(moved.Await(), 3);
-    EXPECT_THAT(moved.unread(), HasSubstr("the port for clients + 10000"));
+    EXPECT_THAT(moved.unread(), HasSubstr("the client port + 10000"));
   }
 }
 
