@@ -10,6 +10,7 @@
 #include "db/filename.h"
 #include "db/open/options_io.h"
 #include "db/open/resources.h"
+#include "db/options/family_options.h"
 #include "db/options/option_field.h"
 #include "db/options/option_values.h"
 #include "db/options/saved_options.h"
