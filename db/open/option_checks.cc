@@ -60,10 +60,6 @@ absl::Status SettingsAtOpen::Check(const RecoveredState& state) const {
   for (const TableMetadata& table : state.tables) {
     if (table.first_expiry != 0) expiring.insert(table.family);
   }
-  std::set<uint32_t> merged;
-  for (const VersionEdit::Family& family : state.manifest.families) {
-    if (!family.merge_operator.empty()) merged.insert(family.id);
-  }
   for (const auto& [id, source] : state.sources) {
     const std::string name = FamilyNameOf(*source);
     const bool expires = expiring.contains(id);
@@ -79,7 +75,7 @@ absl::Status SettingsAtOpen::Check(const RecoveredState& state) const {
     if (!checks_) continue;
     LISSOM_RETURN_IF_ERROR(CheckKeepsFilter(name));
     // A family with operands has no expiry, even if an outdated file says so.
-    if (merged.contains(id)) continue;
+    if (!MergeOperatorOf(state.manifest, id).empty()) continue;
     LISSOM_RETURN_IF_ERROR(CheckKeepsExpiry(name, expires));
   }
   return absl::OkStatus();

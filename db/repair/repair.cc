@@ -281,7 +281,11 @@ class Repairer {
       return PathError(ErrorKind::kForeignFiles, job_.directory(),
                        "contains no readable lissom file");
     }
-    LISSOM_RETURN_IF_ERROR(job_.SetState(survey.State()));
+    ManifestState surveyed = survey.State();
+    const bool lacks_comparator = surveyed.comparator.empty();
+    if (lacks_comparator)
+      surveyed.comparator = job_.options().comparator->Name();
+    LISSOM_RETURN_IF_ERROR(job_.SetState(std::move(surveyed)));
     ManifestState& state = job_.state();
     if (!remains_.has_state) state.database_id = job_.NewFileId();
     const absl::StatusOr<SavedOptions> saved =
@@ -340,7 +344,7 @@ class Repairer {
     if (remains_.damage.ok() && remains_.state.is_torn) {
       reason = "the end of the manifest is invalid";
     }
-    if (!survey.KnowsDefaultComparator()) {
+    if (lacks_comparator) {
       absl::StrAppend(&reason,
                       "; no file names the comparator of column family "
                       "default, so it now uses the comparator in the options, ",

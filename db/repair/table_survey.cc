@@ -242,20 +242,9 @@ bool TableSurvey::HasUnlisted() const {
   });
 }
 
-bool TableSurvey::KnowsDefaultComparator() const {
-  return remains_.has_state ||
-         std::ranges::any_of(found_, [](const auto& entry) {
-           const Found& table = entry.second;
-           return table.damage.ok() && !table.is_ingested &&
-                  table.meta.family == 0;
-         });
-}
-
 ManifestState TableSurvey::State() const {
   ManifestState state = remains_.state;
   state.tables.clear();
-  bool has_comparator = remains_.has_state;
-  if (!has_comparator) state.comparator = job_.options().comparator->Name();
   // A name that was used twice belongs to the later family: the earlier one was
   // dropped.
   std::map<std::string, VersionEdit::Family> by_name;
@@ -265,9 +254,8 @@ ManifestState TableSurvey::State() const {
   for (const auto& [number, table] : found_) {
     if (!table.damage.ok() || table.is_ingested || table.is_listed) continue;
     const uint32_t id = table.meta.family;
-    if (id == 0 && !std::exchange(has_comparator, true)) {
+    if (id == 0 && state.comparator.empty())
       state.comparator = table.comparator;
-    }
     // The manifest knows whether the families up to its last one exist.
     if (id <= remains_.state.last_family) continue;
     state.last_family = std::max(state.last_family, id);

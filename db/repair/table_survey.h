@@ -45,11 +45,9 @@ class TableSurvey {
                     const std::vector<uint64_t>& blobs);
   // Does a table count that the manifest does not know?
   bool HasUnlisted() const;
-  // False: State() takes the default family's comparator from the options.
-  bool KnowsDefaultComparator() const;
 
   // Returns the state of the manifest without its tables, and with the column
-  // families of the tables that count.
+  // families of the tables that count. An unknown comparator has an empty name.
   ManifestState State() const;
   // Returns the tables that count, and reports what the others may have had.
   // Requires: the job has State(). Its last_family includes those of the logs.
