@@ -103,11 +103,7 @@ absl::Status Ingest(DB& db, const IngestOptions& options,
                     const IngestRules& rules) {
   DbImpl* const writer = WriterOf(db);
   if (writer == nullptr) return db.IngestExternalFiles(options, files);
-  Backpressure& backpressure = writer->submitter()->backpressure();
-  return Guarded([&] {
-    return IngestFiles(writer->deps(), *writer, backpressure, options, files,
-                       rules);
-  });
+  return Guarded([&] { return writer->Ingest(options, files, rules); });
 }
 
 void ShowBatchesWithoutChanges(UpdateIterator& feed) {

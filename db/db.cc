@@ -4,18 +4,19 @@
 
 #include <algorithm>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/backup/checkpoint.h"
 #include "db/batch/batch_format.h"
 #include "db/bindings.h"
-#include "db/control/submitter.h"
-#include "db/core/db_core.h"
+#include "db/db_impl.h"
 #include "db/open/destroy.h"
 #include "db/open/options_io.h"
 #include "db/read/keys_by_family.h"
 #include "db/read_only/read_only_db.h"
+#include "db/read_only/update_feed.h"
 #include "db/repair/repair.h"
 #include "db/transaction/transaction_impl.h"
 #include "lissom/repair.h"
@@ -112,6 +113,16 @@ auto OnFamily(const DbCore& core, const ColumnFamily& handle, Call call)
   return Forward(core, [&]() -> decltype(call(nullptr)) {
     LISSOM_ASSIGN_OR_RETURN(const auto family, core.UseFamily(handle));
     return call(family.get());
+  });
+}
+
+// The same for a call that needs a writable database: returns call(db).
+template <typename Call>
+auto OnWritable(DbCore& core, Call call) {
+  using Result = std::invoke_result_t<Call, DbImpl&>;
+  return Forward(core, [&]() -> Result {
+    if (core.submitter() == nullptr) return core.ReadOnlyError();
+    return call(static_cast<DbImpl&>(core));
   });
 }
 
@@ -291,20 +302,21 @@ std::unique_ptr<Transaction> DB::BeginTransaction() {
 
 [[gnu::cold]] absl::Status DB::IngestExternalFiles(
     const IngestOptions& options, std::span<const std::string> paths) {
-  return Forward(*impl_, [&] {
+  return OnWritable(*impl_, [&](DbImpl& db) {
     std::vector<std::pair<ColumnFamily, std::string>> files;
     files.reserve(paths.size());
     for (const std::string& path : paths) {
-      files.emplace_back(impl_->DefaultFamily(), path);
+      files.emplace_back(db.DefaultFamily(), path);
     }
-    return impl_->Ingest(options, files);
+    return db.Ingest(options, files);
   });
 }
 
 absl::Status DB::IngestExternalFiles(
     const IngestOptions& options,
     std::span<const std::pair<ColumnFamily, std::string>> files) {
-  return Forward(*impl_, [&] { return impl_->Ingest(options, files); });
+  return OnWritable(*impl_,
+                    [&](DbImpl& db) { return db.Ingest(options, files); });
 }
 
 absl::StatusOr<absl::Time> DB::GetExpiry(const ReadOptions& options,
@@ -477,16 +489,18 @@ std::unique_ptr<const Snapshot> DB::GetSnapshot() {
 }
 
 absl::Status DB::Flush(const FlushOptions& options) {
-  return Forward(*impl_, [&] { return impl_->Flush(options, nullptr); });
+  return OnWritable(*impl_,
+                    [&](DbImpl& db) { return db.Flush(options, nullptr); });
 }
 
 absl::Status DB::Flush(const FlushOptions& options,
                        const ColumnFamily& family) {
-  return Forward(*impl_, [&] { return impl_->Flush(options, &family); });
+  return OnWritable(*impl_,
+                    [&](DbImpl& db) { return db.Flush(options, &family); });
 }
 
 absl::Status DB::SyncWal() {
-  return Forward(*impl_, [&] { return impl_->SyncWal(); });
+  return OnWritable(*impl_, [&](DbImpl& db) { return db.SyncWal(); });
 }
 
 absl::Status DB::CompactRange(const CompactRangeOptions& options,
@@ -499,8 +513,9 @@ absl::Status DB::CompactRange(const CompactRangeOptions& options,
                               const ColumnFamily& family,
                               const OptionalKey& begin,
                               const OptionalKey& end) {
-  return Forward(
-      *impl_, [&] { return impl_->CompactRange(options, family, begin, end); });
+  return OnWritable(*impl_, [&](DbImpl& db) {
+    return db.CompactRange(options, family, begin, end);
+  });
 }
 
 absl::Status DB::SetOptions(const std::map<std::string, std::string>& changes) {
@@ -509,7 +524,8 @@ absl::Status DB::SetOptions(const std::map<std::string, std::string>& changes) {
 
 absl::Status DB::SetOptions(const ColumnFamily& family,
                             const std::map<std::string, std::string>& changes) {
-  return Forward(*impl_, [&] { return impl_->SetOptions(family, changes); });
+  return OnWritable(*impl_,
+                    [&](DbImpl& db) { return db.SetOptions(family, changes); });
 }
 
 absl::StatusOr<Options> DB::GetOptions() const {
@@ -538,7 +554,10 @@ absl::Status DB::CatchUp() {
 
 absl::StatusOr<std::unique_ptr<UpdateIterator>> DB::GetUpdatesSince(
     uint64_t sequence) {
-  return Forward(*impl_, [&] { return impl_->GetUpdatesSince(sequence); });
+  // Only the writer knows which records of the logs were acknowledged.
+  return OnWritable(*impl_, [&](DbImpl& db) {
+    return NewUpdateIterator(impl_, db.deps(), sequence);
+  });
 }
 
 absl::Status DB::Resume() {
@@ -611,12 +630,13 @@ absl::StatusOr<std::vector<uint64_t>> DB::ApproximateSizes(
 
 absl::StatusOr<ColumnFamily> DB::CreateColumnFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
-  return Forward(*impl_,
-                 [&] { return impl_->CreateColumnFamily(options, name); });
+  return OnWritable(
+      *impl_, [&](DbImpl& db) { return db.CreateColumnFamily(options, name); });
 }
 
 absl::Status DB::DropColumnFamily(const ColumnFamily& family) {
-  return Forward(*impl_, [&] { return impl_->DropColumnFamily(family); });
+  return OnWritable(*impl_,
+                    [&](DbImpl& db) { return db.DropColumnFamily(family); });
 }
 
 [[gnu::cold]] absl::StatusOr<ColumnFamily> DB::GetColumnFamily(

@@ -9,12 +9,9 @@
 #include "db/core/db_metrics.h"
 #include "db/jobs/range_compaction.h"
 #include "db/metrics/properties.h"
-#include "db/read_only/update_feed.h"
 #include "db/write/queue_scope.h"
 #include "db/write/write_throttle.h"
-#include "lissom/update_iterator.h"
 #include "util/error.h"
-#include "util/guarded.h"
 #include "util/status_macros.h"
 #include "util/threads/pool_executor.h"
 
@@ -414,11 +411,6 @@ absl::Status DbImpl::CatchUp() {
   if (closed()) return ClosedError();
   return absl::FailedPreconditionError(
       "only a database that was opened read-only can catch up");
-}
-
-absl::StatusOr<std::unique_ptr<UpdateIterator>> DbImpl::GetUpdatesSince(
-    uint64_t sequence) {
-  return NewUpdateIterator(shared_from_this(), deps_, sequence);
 }
 
 absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {

@@ -72,9 +72,9 @@ class DbImpl final : public DbCore, private DbOwner {
                         std::string_view key, std::string_view value) override {
     return submitter_.PutLarge(options, family, key, value);
   }
-  absl::Status Flush(const FlushOptions& options,
-                     const ColumnFamily* family) override;
-  absl::Status SyncWal() override;
+  // Null: all families.
+  absl::Status Flush(const FlushOptions& options, const ColumnFamily* family);
+  absl::Status SyncWal();
   absl::Status Resume() override;
   absl::Status WaitForIdle() override {
     return WaitForIdleUntil(absl::InfiniteDuration());
@@ -90,13 +90,13 @@ class DbImpl final : public DbCore, private DbOwner {
   absl::Status CompactRange(const CompactRangeOptions& options,
                             const ColumnFamily& family,
                             std::optional<std::string_view> begin,
-                            std::optional<std::string_view> end) override;
+                            std::optional<std::string_view> end);
   absl::Status VerifyChecksums() override;
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
   std::shared_ptr<Family> FindFamily(std::string_view name) override;
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
-      const ColumnFamilyOptions& options, std::string_view name) override;
-  absl::Status DropColumnFamily(const ColumnFamily& family) override;
+      const ColumnFamilyOptions& options, std::string_view name);
+  absl::Status DropColumnFamily(const ColumnFamily& family);
   Metrics GetMetrics(const Family* family) override;
   absl::StatusOr<std::string> GetProperty(const Family* family,
                                           std::string_view name) override;
@@ -104,20 +104,18 @@ class DbImpl final : public DbCore, private DbOwner {
                                           std::string_view name) override;
   absl::Status Ingest(
       const IngestOptions& options,
-      std::span<const std::pair<ColumnFamily, std::string>> files) override {
-    return IngestFiles(deps_, *this, backpressure_, options, files, {});
+      std::span<const std::pair<ColumnFamily, std::string>> files,
+      const IngestRules& rules = {}) {
+    return IngestFiles(deps_, *this, backpressure_, options, files, rules);
   }
-  absl::Status SetOptions(
-      const ColumnFamily& family,
-      const std::map<std::string, std::string>& changes) override;
+  absl::Status SetOptions(const ColumnFamily& family,
+                          const std::map<std::string, std::string>& changes);
   absl::StatusOr<Options> GetOptions() override;
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) override;
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) override;
   absl::Status CatchUp() override;
-  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
-      uint64_t sequence) override;
   absl::Status Freeze(const std::vector<uint32_t>& families,
                       FrozenDbUser use) override;
 
@@ -127,7 +125,7 @@ class DbImpl final : public DbCore, private DbOwner {
     return parts_.source->file_system;
   }
   Logger& log() override { return *parts_.options.info_log; }
-  const DbDeps& deps() const { return deps_; }  // For db/bindings.h.
+  const DbDeps& deps() const { return deps_; }  // For the facades.
 
  private:
   explicit DbImpl(OpenedDb parts);

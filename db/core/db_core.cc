@@ -72,6 +72,13 @@ absl::StatusOr<std::shared_ptr<Family>> DbCore::UseFamily(
   return std::static_pointer_cast<Family>(FamilyAccess::CoreOf(handle));
 }
 
+absl::Status DbCore::ReadOnlyError() const {
+  if (closed()) return ClosedError();
+  return WithDetail(
+      absl::FailedPreconditionError("the database was opened read-only"),
+      {.kind = ErrorKind::kReadOnly});
+}
+
 std::unique_ptr<Iterator> DbCore::NewIterator(const ReadOptions& options) {
   return NewIteratorOf(*this, *reader_, nullptr, options);
 }

@@ -1,6 +1,7 @@
 // DbCore is an open database, to which the class DB forwards all calls. It is
 // writable (DbImpl) or read-only (ReadOnlyDb). Reads are the same for both, so
-// DB passes them directly to the Reader. All other calls are virtual.
+// DB passes them directly to the Reader. It passes the calls that need a
+// writable database, such as Flush, to the DbImpl. All other calls are virtual.
 //
 // The DB and its iterators share a DbCore, so it may outlive Close and the DB.
 // A forked child has a copy of it. The DB does not use that copy, and never
@@ -13,11 +14,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <optional>
-#include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -88,9 +86,6 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual std::map<std::string, absl::Status> UnreadableFamilies() {
     return {};
   }
-  virtual absl::StatusOr<ColumnFamily> CreateColumnFamily(
-      const ColumnFamilyOptions& options, std::string_view name) = 0;
-  virtual absl::Status DropColumnFamily(const ColumnFamily& family) = 0;
 
   // Get, MultiGet, ... of lissom/db.h, for the default family.
   Reader& reader() const { return *reader_; }
@@ -110,16 +105,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
     batch.Put(family, key, value);
     return Write(options, batch);
   }
-  // Null: all families.
-  virtual absl::Status Flush(const FlushOptions& options,
-                             const ColumnFamily* family) = 0;
-  virtual absl::Status SyncWal() = 0;
   virtual absl::Status Resume() = 0;
   virtual absl::Status WaitForIdle() = 0;
-  virtual absl::Status CompactRange(const CompactRangeOptions& options,
-                                    const ColumnFamily& family,
-                                    std::optional<std::string_view> begin,
-                                    std::optional<std::string_view> end) = 0;
   virtual absl::Status VerifyChecksums() = 0;
   // Null: of all families.
   virtual Metrics GetMetrics(const Family* family) = 0;
@@ -128,20 +115,12 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
                                                   std::string_view name) = 0;
 
-  virtual absl::Status Ingest(
-      const IngestOptions& options,
-      std::span<const std::pair<ColumnFamily, std::string>> files) = 0;
-  virtual absl::Status SetOptions(
-      const ColumnFamily& family,
-      const std::map<std::string, std::string>& changes) = 0;
   virtual absl::StatusOr<Options> GetOptions() = 0;
   virtual absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) = 0;
   virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) = 0;
   virtual absl::Status CatchUp() = 0;
-  virtual absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
-      uint64_t sequence) = 0;
   // Lends `use` the present state of the column families with these ids, or of
   // all if there are none, for a checkpoint or a backup. Returns its result.
   virtual absl::Status Freeze(
@@ -155,6 +134,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual Submitter* submitter() { return nullptr; }
   virtual CommitClaims* commit_claims() { return nullptr; }
   bool closed() const { return reader_->closed(); }
+  // Returns the error with which a read-only database rejects a change.
+  absl::Status ReadOnlyError() const;
   // The derived class sets its parts.
   const std::shared_ptr<Family>& default_family() const {
     return default_family_;

@@ -21,7 +21,6 @@
 #include "db/read_only/read_only_checkpoint.h"
 #include "db/version/version_set.h"
 #include "lissom/status.h"
-#include "lissom/update_iterator.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/merge_operator.h"
@@ -503,13 +502,6 @@ absl::StatusOr<std::vector<LiveTable>> ReadOnlyDb::GetLiveTables(
     AddLiveTables(*tree->version, FamilyNameOf(*tree->source), &tables);
   }
   return tables;
-}
-
-absl::Status ReadOnlyDb::Refusal() const {
-  if (closed()) return ClosedError();
-  return WithDetail(
-      absl::FailedPreconditionError("the database was opened read-only"),
-      {.kind = ErrorKind::kReadOnly});
 }
 
 absl::Status ReadOnlyDb::VerifyChecksums() {

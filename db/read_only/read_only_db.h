@@ -85,39 +85,8 @@ class ReadOnlyDb final : public DbCore {
     return closed() ? ClosedError() : absl::OkStatus();
   }
 
-  // These return kFailedPrecondition.
   absl::Status Write(const WriteOptions&, const WriteBatch&) override {
-    return Refusal();
-  }
-  absl::Status Flush(const FlushOptions&, const ColumnFamily*) override {
-    return Refusal();
-  }
-  absl::Status SyncWal() override { return Refusal(); }
-  absl::StatusOr<ColumnFamily> CreateColumnFamily(const ColumnFamilyOptions&,
-                                                  std::string_view) override {
-    return Refusal();
-  }
-  absl::Status DropColumnFamily(const ColumnFamily&) override {
-    return Refusal();
-  }
-  absl::Status CompactRange(const CompactRangeOptions&, const ColumnFamily&,
-                            std::optional<std::string_view>,
-                            std::optional<std::string_view>) override {
-    return Refusal();
-  }
-  absl::Status Ingest(
-      const IngestOptions&,
-      std::span<const std::pair<ColumnFamily, std::string>>) override {
-    return Refusal();
-  }
-  absl::Status SetOptions(const ColumnFamily&,
-                          const std::map<std::string, std::string>&) override {
-    return Refusal();
-  }
-  // Only the writer knows which records of the logs were acknowledged.
-  absl::StatusOr<std::unique_ptr<UpdateIterator>> GetUpdatesSince(
-      uint64_t) override {
-    return Refusal();
+    return ReadOnlyError();
   }
 
   const std::shared_ptr<FileSystem>& file_system() const override {
@@ -126,7 +95,6 @@ class ReadOnlyDb final : public DbCore {
   Logger& log() override { return *options_.info_log; }
 
  private:
-  absl::Status Refusal() const;
   Ref<const FollowerState> State() const;
   std::unique_ptr<Reader> NewReader(const ReadOnlyTree& tree,
                                     const ColumnFamilyOptions& options);
