@@ -571,7 +571,7 @@ absl::Status DB::WaitForIdle() {
 Metrics DB::GetMetrics() const {
   if (impl_->inherited()) return {};
   try {
-    return impl_->GetMetrics(nullptr);
+    return impl_->Measure(nullptr, /*with_counters=*/true).metrics;
   } catch (...) {  // Out of memory.
     return {};
   }
@@ -587,7 +587,8 @@ absl::StatusOr<uint64_t> DB::GetIntProperty(std::string_view name) const {
 
 absl::StatusOr<Metrics> DB::GetMetrics(const ColumnFamily& handle) const {
   return OnFamily(*impl_, handle, [&](const Family* family) {
-    return absl::StatusOr<Metrics>(impl_->GetMetrics(family));
+    return absl::StatusOr<Metrics>(
+        impl_->Measure(family, /*with_counters=*/true).metrics);
   });
 }
 

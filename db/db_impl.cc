@@ -8,7 +8,6 @@
 #include "db/backup/backup_file.h"
 #include "db/core/db_metrics.h"
 #include "db/jobs/range_compaction.h"
-#include "db/metrics/properties.h"
 #include "db/write/queue_scope.h"
 #include "db/write/write_throttle.h"
 #include "util/error.h"
@@ -223,37 +222,16 @@ absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
   return absl::OkStatus();
 }
 
-Metrics DbImpl::GetMetrics(const Family* family) {
-  return reporter_.GetMetrics(family);
-}
-
-absl::StatusOr<std::string> DbImpl::GetProperty(const Family* family,
-                                                std::string_view name) {
-  if (name == "lissom.database-id") {  // It is no function of the metrics.
-    if (closed()) return ClosedError();
-    return DigitsOfId(parts_.versions->PinState().state.database_id);
-  }
+DbCore::Measured DbImpl::Measure(const Family* family, bool with_counters) {
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();
-  const Metrics metrics = GetMetrics(family);
-  return PropertyText(name, {.metrics = metrics,
-                             .version = *keyspace.version(),
-                             .earliest_snapshot = [this] {
-                               return snapshots_->ExpiredForAll();
-                             }});
+  return {with_counters ? reporter_.GetMetrics(family)
+                        : reporter_.GetGauges(family),
+          keyspace.version()};
 }
 
-absl::StatusOr<uint64_t> DbImpl::GetIntProperty(const Family* family,
-                                                std::string_view name) {
-  const Keyspace& keyspace =
-      family == nullptr ? families_.default_keyspace() : family->keyspace();
-  const Metrics metrics = IsCounterProperty(name) ? GetMetrics(family)
-                                                  : reporter_.GetGauges(family);
-  return PropertyInt(name, {.metrics = metrics,
-                            .version = *keyspace.version(),
-                            .earliest_snapshot = [this] {
-                              return snapshots_->ExpiredForAll();
-                            }});
+std::string DbImpl::DatabaseId() {
+  return DigitsOfId(parts_.versions->PinState().state.database_id);
 }
 
 absl::Status DbImpl::Resume() {

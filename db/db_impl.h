@@ -97,11 +97,8 @@ class DbImpl final : public DbCore, private DbOwner {
   absl::StatusOr<ColumnFamily> CreateColumnFamily(
       const ColumnFamilyOptions& options, std::string_view name);
   absl::Status DropColumnFamily(const ColumnFamily& family);
-  Metrics GetMetrics(const Family* family) override;
-  absl::StatusOr<std::string> GetProperty(const Family* family,
-                                          std::string_view name) override;
-  absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
-                                          std::string_view name) override;
+  Measured Measure(const Family* family, bool with_counters) override;
+  std::string DatabaseId() override;
   absl::Status Ingest(
       const IngestOptions& options,
       std::span<const std::pair<ColumnFamily, std::string>> files,

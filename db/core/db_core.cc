@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/metrics/properties.h"
 #include "lissom/status.h"
 #include "util/strings.h"
 
@@ -13,6 +14,15 @@ namespace lissom {
 namespace {
 
 constinit std::atomic<uint64_t> last_database_number{0};
+
+PropertySource SourceOfProperties(const DbCore::Measured& measured,
+                                  const Reader& reader) {
+  return {.metrics = measured.metrics,
+          .version = *measured.version,
+          .earliest_snapshot = [&reader] {
+            return reader.deps().snapshots->ExpiredForAll();
+          }};
+}
 
 absl::Status WasDroppedError(const Family& family) {
   return WithDetail(
@@ -70,6 +80,24 @@ absl::StatusOr<std::shared_ptr<Family>> DbCore::UseFamily(
     return WasDroppedError(*family);
   }
   return std::static_pointer_cast<Family>(FamilyAccess::CoreOf(handle));
+}
+
+absl::StatusOr<std::string> DbCore::GetProperty(const Family* family,
+                                                std::string_view name) {
+  if (name == "lissom.database-id") {  // It is no function of the metrics.
+    if (closed()) return ClosedError();
+    return DatabaseId();
+  }
+  const Measured measured = Measure(family, /*with_counters=*/true);
+  if (measured.version == nullptr) return DroppedFamilyError();
+  return PropertyText(name, SourceOfProperties(measured, *reader_));
+}
+
+absl::StatusOr<uint64_t> DbCore::GetIntProperty(const Family* family,
+                                                std::string_view name) {
+  const Measured measured = Measure(family, IsCounterProperty(name));
+  if (measured.version == nullptr) return DroppedFamilyError();
+  return PropertyInt(name, SourceOfProperties(measured, *reader_));
 }
 
 absl::Status DbCore::ReadOnlyError() const {

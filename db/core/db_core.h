@@ -108,13 +108,19 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   virtual absl::Status Resume() = 0;
   virtual absl::Status WaitForIdle() = 0;
   virtual absl::Status VerifyChecksums() = 0;
-  // Null: of all families.
-  virtual Metrics GetMetrics(const Family* family) = 0;
-  virtual absl::StatusOr<std::string> GetProperty(const Family* family,
-                                                  std::string_view name) = 0;
-  virtual absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
-                                                  std::string_view name) = 0;
-
+  struct Measured {
+    Metrics metrics;
+    std::shared_ptr<const Version> version;  // Null: the family was dropped.
+  };
+  // Returns the metrics and the version of `family`. Null: the metrics of all
+  // families, and the version of the default one. The counters are those of the
+  // MetricsRecorder.
+  virtual Measured Measure(const Family* family, bool with_counters) = 0;
+  absl::StatusOr<std::string> GetProperty(const Family* family,
+                                          std::string_view name);
+  absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
+                                          std::string_view name);
+  virtual std::string DatabaseId() = 0;  // As in BackupInfo.
   virtual absl::StatusOr<Options> GetOptions() = 0;
   virtual absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) = 0;

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "db/backup/backup_file.h"
 #include "db/core/db_metrics.h"
-#include "db/metrics/properties.h"
 #include "db/open/beside_writer.h"
 #include "db/open/data_files.h"
 #include "db/open/mapped_tables.h"
@@ -404,11 +403,11 @@ std::map<std::string, absl::Status> ReadOnlyDb::UnreadableFamilies() {
   return reasons;
 }
 
-Metrics ReadOnlyDb::MetricsOf(const FollowerState& state, const Family* family,
-                              bool with_counters) {
+DbCore::Measured ReadOnlyDb::Measure(const Family* family, bool with_counters) {
+  const Ref<const FollowerState> state = State();
   Metrics metrics;
   std::vector<MeasuredTree> trees;
-  for (const std::shared_ptr<const ShownTree>& tree : *state.trees) {
+  for (const std::shared_ptr<const ShownTree>& tree : *state->trees) {
     if (family != nullptr && family->id != tree->source->family) continue;
     metrics.memtables += tree->memtables.size();
     for (const Ref<const Memtable>& memtable : tree->memtables) {
@@ -418,58 +417,28 @@ Metrics ReadOnlyDb::MetricsOf(const FollowerState& state, const Family* family,
     }
     trees.push_back(
         {.version = tree->version,
-         .options = OptionsIn(state, options_, tree->source->family_name),
+         .options = OptionsIn(*state, options_, tree->source->family_name),
          .cache = tree->source->cache});
   }
   // The family may just have been dropped.
   if (!trees.empty()) AddTreeMetrics(trees, *source_, &metrics);
   AddReaderMetrics(*snapshots_, *reader_, &metrics);
-  for (const std::shared_ptr<Family>& other : state.families->by_id) {
+  for (const std::shared_ptr<Family>& other : state->families->by_id) {
     metrics.open_iterators += other->reader().open_iterators();
   }
-  metrics.live_versions = state.trees->size();
-  metrics.min_log_number = state.manifest->min_log_number;
-  metrics.wal_files = state.wal_files;
-  metrics.wal_file_bytes = state.wal_bytes;
+  metrics.live_versions = state->trees->size();
+  metrics.min_log_number = state->manifest->min_log_number;
+  metrics.wal_files = state->wal_files;
+  metrics.wal_file_bytes = state->wal_bytes;
   metrics.indexed_batch_bytes = batch_bytes()->load(std::memory_order_relaxed);
   if (with_counters) metrics_.ReadInto(&metrics);
-  return metrics;
-}
-
-Metrics ReadOnlyDb::GetMetrics(const Family* family) {
-  return MetricsOf(*State(), family);
-}
-
-absl::StatusOr<std::string> ReadOnlyDb::GetProperty(const Family* family,
-                                                    std::string_view name) {
-  const Ref<const FollowerState> state = State();
-  if (name == "lissom.database-id") {  // As in DbImpl.
-    if (closed()) return ClosedError();
-    return DigitsOfId(state->manifest->database_id);
-  }
-  const ShownTree* const tree =
+  const ShownTree* const own =
       state->TreeOf(family == nullptr ? 0 : family->id);
-  if (tree == nullptr) return DroppedFamilyError();
-  const Metrics metrics = MetricsOf(*state, family);
-  return PropertyText(name, {.metrics = metrics,
-                             .version = *tree->version,
-                             .earliest_snapshot = [this] {
-                               return snapshots_->ExpiredForAll();
-                             }});
+  return {std::move(metrics), own == nullptr ? nullptr : own->version};
 }
 
-absl::StatusOr<uint64_t> ReadOnlyDb::GetIntProperty(const Family* family,
-                                                    std::string_view name) {
-  const Ref<const FollowerState> state = State();
-  const ShownTree* const tree =
-      state->TreeOf(family == nullptr ? 0 : family->id);
-  if (tree == nullptr) return DroppedFamilyError();
-  const Metrics metrics = MetricsOf(*state, family, IsCounterProperty(name));
-  return PropertyInt(name, {.metrics = metrics,
-                            .version = *tree->version,
-                            .earliest_snapshot = [this] {
-                              return snapshots_->ExpiredForAll();
-                            }});
+std::string ReadOnlyDb::DatabaseId() {
+  return DigitsOfId(State()->manifest->database_id);
 }
 
 absl::StatusOr<Options> ReadOnlyDb::GetOptions() {

@@ -70,11 +70,8 @@ class ReadOnlyDb final : public DbCore {
       const ColumnFamily& family) override;
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) override;
-  Metrics GetMetrics(const Family* family) override;
-  absl::StatusOr<std::string> GetProperty(const Family* family,
-                                          std::string_view name) override;
-  absl::StatusOr<uint64_t> GetIntProperty(const Family* family,
-                                          std::string_view name) override;
+  Measured Measure(const Family* family, bool with_counters) override;
+  std::string DatabaseId() override;
   std::vector<std::shared_ptr<Family>> OtherFamilies() override;
   std::shared_ptr<Family> FindFamily(std::string_view name) override;
   std::map<std::string, absl::Status> UnreadableFamilies() override;
@@ -109,9 +106,6 @@ class ReadOnlyDb final : public DbCore {
   std::shared_ptr<const ShownFamilies> FamiliesOf(const FollowerState& next,
                                                   const FollowerState* before);
   void Show(const Ref<FollowerState>& next);
-  // Of `family`, or of all. The counters are those of the MetricsRecorder.
-  Metrics MetricsOf(const FollowerState& state, const Family* family,
-                    bool with_counters = true);
   absl::Status VerifyFiles();
 
   const GivenOptions given_;
