@@ -13,7 +13,6 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include "db/batch/batch_format.h"
@@ -42,9 +41,8 @@ class Family final : public FamilyAccess::Core,
   // Requires: the database is writable.
   Keyspace& keyspace() const { return *keyspace_; }
 
-  // Sets what belongs to the family. The first function is for the default
-  // family of a read-only database, whose Reader is a member of the database.
-  void Borrow(Reader* reader) { reader_ = reader; }
+  // Sets what belongs to the family. The first function is for a read-only
+  // database, and the second for a writable one.
   void Own(std::unique_ptr<Reader> reader) {
     own_reader_ = std::move(reader);
     reader_ = own_reader_.get();

@@ -177,9 +177,8 @@ ReadOnlyDb::ReadOnlyDb(const Options& given, const Options& options,
   LogQuietly(*options.info_log, LogLevel::kInfo, "opened read-only ",
              source_->directory, ": ", tree.version->TableCount(),
              " tables, last sequence number ", first->last_sequence);
-  own_reader_ = NewReader(tree, options);
-  reader_ = own_reader_.get();
-  default_family()->Borrow(reader_);
+  default_family()->Own(NewReader(tree, options));
+  reader_ = &default_family()->reader();
   first->families = FamiliesOf(*first, nullptr);
   snapshots_->eras().Follow(ExpiredTimesOf(*first->manifest));
   Show(first);
@@ -189,6 +188,7 @@ ReadOnlyDb::~ReadOnlyDb() {
   // Not State(): an epoch may need memory.
   const auto& state = static_cast<const FollowerState&>(*shown_.owner());
   ForEachHandle(*state.families, [](Family& family) { family.Release(); });
+  default_family()->Release();
 }
 
 Ref<const FollowerState> ReadOnlyDb::State() const {

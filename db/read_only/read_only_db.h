@@ -121,7 +121,6 @@ class ReadOnlyDb final : public DbCore {
   // Close and CatchUp both change it, so one of them sees what the other did
   // before: Close sees new families, or CatchUp closes them.
   std::atomic<int> closing_{0};
-  std::unique_ptr<Reader> own_reader_;  // reader_ points to it.
   Mutex catch_up_mu_;  // Held during I/O. Only CatchUp takes it.
   const std::unique_ptr<StateFollower> follower_
       ABSL_PT_GUARDED_BY(catch_up_mu_);
