@@ -162,20 +162,17 @@ class OperandSearch {
 }  // namespace
 
 absl::Status MergedLookup(ReadView& view, const LookupKey& key,
-                          const TableReadOptions& options,
-                          const MergeOperator* merge_operator,
-                          LookupResult* result, FoldCache* cache,
-                          MetricsRecorder* metrics, bool ignore_range_deletes) {
-  const MergeContext context = {options, merge_operator, cache, metrics,
-                                ignore_range_deletes};
+                          const MergeContext& context, LookupResult* result) {
+  const TableReadOptions& options = context.options;
   OperandSearch search(key, *result, context);
   LookupKey older = key;
   absl::Status status;
   while (search.TakeOperand(result, &older)) {
-    status = LookupOlder(view, older, options, result, ignore_range_deletes);
+    status =
+        LookupOlder(view, older, options, result, context.ignore_range_deletes);
   }
   if (result->apart)
-    status = BlobReader(*view, options, metrics).Resolve(view, result);
+    status = BlobReader(*view, options, context.metrics).Resolve(view, result);
   if (status.ok()) result->Pin();
   return view.OutsideEpoch([&] { return search.Fold(*view, status, result); });
 }

@@ -18,26 +18,21 @@
 
 namespace lissom {
 
-// Continues a PointLookup of `key` that has set result->operand_sequence, in
-// the same `view`. Sets *result to the value, which result->pin keeps. To call
-// the operator, it leaves the epoch of `view`. Errors: those of PointLookup,
-// BlobReader and OperandRun::FoldOnto. `merge_operator` may be null, as there,
-// and so may `cache` and `metrics`.
-absl::Status MergedLookup(ReadView& view, const LookupKey& key,
-                          const TableReadOptions& options,
-                          const MergeOperator* merge_operator,
-                          LookupResult* result, FoldCache* cache = nullptr,
-                          MetricsRecorder* metrics = nullptr,
-                          bool ignore_range_deletes = false);
-
 // The arguments of MergedLookup that are the same for all keys of a call.
 struct MergeContext {
   const TableReadOptions& options;
-  const MergeOperator* merge_operator = nullptr;
-  FoldCache* cache = nullptr;
-  MetricsRecorder* metrics = nullptr;
+  const MergeOperator* merge_operator = nullptr;  // As for OperandRun.
+  FoldCache* cache = nullptr;                     // May be null.
+  MetricsRecorder* metrics = nullptr;             // May be null.
   bool ignore_range_deletes = false;
 };
+
+// Continues a PointLookup of `key` that has set result->operand_sequence, in
+// the same `view`. Sets *result to the value, which result->pin keeps. To call
+// the operator, it leaves the epoch of `view`. Errors: those of PointLookup,
+// BlobReader and OperandRun::FoldOnto.
+absl::Status MergedLookup(ReadView& view, const LookupKey& key,
+                          const MergeContext& context, LookupResult* result);
 
 // Does a MergedLookup for each request in `which`. It looks up the next older
 // version of all keys together, so their reads overlap. It lowers the sequences

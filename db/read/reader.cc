@@ -186,9 +186,11 @@ void Reader::Settle(absl::Status& status) const {
     if (result->expires) {
       LISSOM_RETURN_IF_ERROR(TakeUnlessExpired(time, result));
     } else if (!result->apart) {
-      return MergedLookup(in, found, options, deps_.merge_operator.get(),
-                          result, (*in).folds(core_->folds.get()),
-                          &deps_.metrics, read.ignore_range_deletes);
+      return MergedLookup(
+          in, found,
+          {options, deps_.merge_operator.get(), (*in).folds(core_->folds.get()),
+           &deps_.metrics, read.ignore_range_deletes},
+          result);
     }
     if (!result->apart || wanted == Wanted::kExpiry) return absl::OkStatus();
     return BlobReader(*in, options, &deps_.metrics).Resolve(in, result);

@@ -36,7 +36,8 @@ std::string Answer(const View& view, std::string_view key,
   absl::Status status = PointLookup(read_view, lookup, options, &result);
   if (result.operand_sequence != 0) {
     EXPECT_TRUE(absl::IsNotFound(status)) << status;
-    status = MergedLookup(read_view, lookup, options, merge_operator, &result);
+    status =
+        MergedLookup(read_view, lookup, {options, merge_operator}, &result);
     EXPECT_EQ(result.operand_sequence, 0u);
     if (status.ok()) {
       EXPECT_TRUE(result.pin) << "nothing keeps the value";
