@@ -19,20 +19,14 @@ void BlobReader::Read(std::span<BlobRead> reads) const {
   for (const BlobRead& read : reads) Count(read);
 }
 
-absl::StatusOr<Ref<const BlobValue>> BlobReader::Read(
-    const BlobReference& reference) const {
-  BlobRead read = {.reference = reference};
+absl::StatusOr<Ref<const BlobValue>> BlobReader::ReadBase(
+    std::string_view stored) const {
+  BlobRead read;
+  if (!read.reference.Decode(stored)) return MalformedBlobReferenceError();
+  if (read.reference.expiry != 0) return Ref<const BlobValue>();
   Read(std::span(&read, 1));
   if (!read.status.ok()) return std::move(read.status);
   return std::move(read.value);
-}
-
-absl::StatusOr<Ref<const BlobValue>> BlobReader::ReadBase(
-    std::string_view stored) const {
-  BlobReference reference;
-  if (!reference.Decode(stored)) return MalformedBlobReferenceError();
-  if (reference.expiry != 0) return Ref<const BlobValue>();
-  return Read(reference);
 }
 
 absl::Status BlobReader::Resolve(ReadView& view, LookupResult* result) const {

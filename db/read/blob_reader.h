@@ -36,10 +36,8 @@ class BlobReader {
         options_(options),
         metrics_(metrics) {}
 
-  // Requires for these three: the caller is in no epoch.
+  // Requires for these two: the caller is in no epoch.
   void Read(std::span<BlobRead> reads) const;
-  absl::StatusOr<Ref<const BlobValue>> Read(
-      const BlobReference& reference) const;
   // Returns the value onto which merge operands are folded, if the version
   // before them is the reference `stored`. Null: it has an expiry, and so is a
   // tombstone for them (visibility.h).

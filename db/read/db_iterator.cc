@@ -427,7 +427,7 @@ class DbIterator final : public Iterator {
       if (bounds_.upper.has_value()) {
         lent.LimitTo(core_->order, *bounds_.upper, /*forward=*/true);
       }
-      if (!run_.BeginForward(lent, point_.sequence)) return false;
+      if (!run_.Begin(lent, point_.sequence, /*forward=*/true)) return false;
     }
     if (run_.Next(inner_.mutable_entry())) return true;
     run_.End();
@@ -456,7 +456,7 @@ class DbIterator final : public Iterator {
       if (Compare(next, *bounds_.lower) < 0) return false;
       lent.LimitTo(core_->order, *bounds_.lower, /*forward=*/false);
     }
-    return run_.BeginBackward(lent, point_.sequence);
+    return run_.Begin(lent, point_.sequence, /*forward=*/false);
   }
 
   // Moves inner_ forward to the first visible entry of a key that is not

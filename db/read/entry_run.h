@@ -41,12 +41,7 @@ class EntryRun {
   // entry after it. But the first Prev shows the current entry itself.
   // Requires: the current entry is not beyond the limit. False: there is no
   // run.
-  bool BeginForward(const LentCursor& lent, SequenceNumber sequence) {
-    return Begin(lent, sequence, /*forward=*/true);
-  }
-  bool BeginBackward(const LentCursor& lent, SequenceNumber sequence) {
-    return Begin(lent, sequence, /*forward=*/false);
-  }
+  bool Begin(const LentCursor& lent, SequenceNumber sequence, bool forward);
   bool active() const { return cursor_ != nullptr; }
   // The cursor stays where it is: at the entry that was shown last, if any.
   void End() { cursor_ = nullptr; }
@@ -96,7 +91,6 @@ class EntryRun {
     uint64_t head = 0;
   };
 
-  bool Begin(const LentCursor& lent, SequenceNumber sequence, bool forward);
   bool SetLimit(std::string_view limit, bool forward);
 
   Place PlaceOf(uint32_t i) const {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -146,7 +145,9 @@ absl::StatusOr<ReadPoint> Reader::PointOf(const Snapshot* snapshot) const {
   ReadView view(views_);
   ReadPoint point;
   point.sequence = Retake(snapshot, view, &point.time);
-  if (IsGoneIn(*view)) return DroppedFamilyError();
+  // The View may be empty only because the family was dropped.
+  if (dropped() || (only_in_snapshots() && IsCurrent(*view)))
+    return DroppedFamilyError();
   point.view = (*view).ForThread();
   return point;
 }

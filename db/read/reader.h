@@ -30,7 +30,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -198,10 +197,6 @@ class Reader {
   bool IsCurrent(const View& view) const { return views_.current() == &view; }
   bool only_in_snapshots() const {
     return left_.load(std::memory_order_acquire);
-  }
-  // May `view` be empty only because the family was dropped?
-  bool IsGoneIn(const View& view) const {
-    return dropped() || (only_in_snapshots() && IsCurrent(view));
   }
   // Returns the sequence at which to read `view`, which it may replace.
   absl::StatusOr<SequenceNumber> ReadSequence(const ReadOptions& options,

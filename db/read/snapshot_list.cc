@@ -49,17 +49,12 @@ SnapshotList::SnapshotList(const std::atomic<SequenceNumber>& visible,
                            OpenMark::Users users, std::shared_ptr<Clock> clock)
     : visible_(visible), mark_(users), eras_(points_, std::move(clock)) {}
 
-void SnapshotList::AwaitResume() {
-  while (pauses_ > 0) resumed_.Wait(eras_.mu());
-}
-
 std::unique_ptr<const Snapshot> SnapshotList::Take(
-    Ref<const ShownState> state) {
-  const Ref<const ShownState> shown = std::move(state);  // For all attempts.
+    const Ref<const ShownState>& state) {
   while (true) {
     // The user's clock is not called under the lock.
     ReadTime now = eras_.Now(visible_.load(std::memory_order_acquire));
-    std::unique_ptr<const Snapshot> snapshot = TakeAt(now, shown);
+    std::unique_ptr<const Snapshot> snapshot = TakeAt(now, state);
     if (snapshot != nullptr && eras_.Extend(now, snapshot->sequence())) {
       return snapshot;
     }
@@ -69,7 +64,7 @@ std::unique_ptr<const Snapshot> SnapshotList::Take(
 std::unique_ptr<const Snapshot> SnapshotList::TakeAt(
     const ReadTime& now, const Ref<const ShownState>& state) {
   MutexLock lock(eras_.mu());
-  AwaitResume();
+  while (pauses_ > 0) resumed_.Wait(eras_.mu());
   if (now.era != &eras_.current()) return nullptr;
   // The time comes before the sequence. In the other order, a value that was
   // replaced in between could seem to have expired.

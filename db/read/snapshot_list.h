@@ -42,7 +42,8 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
                         std::shared_ptr<Clock> clock = nullptr);
 
   // With `state`, the snapshot keeps it and has its sequence.
-  std::unique_ptr<const Snapshot> Take(Ref<const ShownState> state = nullptr);
+  std::unique_ptr<const Snapshot> Take(
+      const Ref<const ShownState>& state = nullptr);
   // Returns the stand-in for a snapshot that could not be taken, which no list
   // owns. It needs no memory, and deleting it does nothing.
   static const Snapshot* Failed();
@@ -107,7 +108,6 @@ class SnapshotList : public std::enable_shared_from_this<SnapshotList> {
   // Returns the earliest of `now` and the times of all snapshots.
   ExpiryTime EarliestTime(ExpiryTime now) const
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(eras_.mu());
-  void AwaitResume() ABSL_EXCLUSIVE_LOCKS_REQUIRED(eras_.mu());
 
   const std::atomic<SequenceNumber>& visible_;
   const OpenMark mark_;

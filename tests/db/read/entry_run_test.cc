@@ -46,8 +46,7 @@ void RunFrom(const World& world, const DataBlock& block, size_t start,
   EntryRun run(world.order);
   LentCursor lent{.cursor = &cursor};
   if (world.limit.has_value()) lent.limit = *world.limit;
-  if (!(forward ? run.BeginForward(lent, world.sequence)
-                : run.BeginBackward(lent, world.sequence))) {
+  if (!run.Begin(lent, world.sequence, forward)) {
     // Without heads the limit may end a run before it begins.
     ASSERT_TRUE(world.limit.has_value());
     ASSERT_FALSE(world.order.is_stock());
