@@ -31,14 +31,6 @@ absl::StatusOr<ViewRangeDeletes::Stretch> ViewRangeDeletes::Find(
   return stretch;
 }
 
-size_t ViewRangeDeletes::FindTable(Version::Tables tables,
-                                   std::string_view key) const {
-  const auto first = std::partition_point(
-      tables.begin(), tables.end(),
-      [&](const auto& table) { return table->meta().EndsBefore(order_, key); });
-  return static_cast<size_t>(first - tables.begin());
-}
-
 // Returns a block of `ranges`, which are those of `table`. It is valid until
 // the next call.
 absl::StatusOr<const RangeDeletes*> ViewRangeDeletes::BlockOf(
@@ -57,7 +49,7 @@ absl::Status ViewRangeDeletes::NarrowToTable(size_t source,
                                              std::string_view key,
                                              Stretch* stretch) const {
   const Version::Tables tables = sources_[source].tables;
-  const size_t i = FindTable(tables, key);
+  const size_t i = sources_[source].FindTable(order_, key);
   const bool is_inside =
       i < tables.size() &&
       order_.CompareUser(tables[i]->meta().smallest.user_key, key) <= 0;
@@ -111,7 +103,7 @@ ViewRangeDeletes::CoveredAround(std::string_view key, size_t source,
     return owned(memtable->range_deletes().CoveredAround(key, window));
   }
   const Version::Tables tables = sources_[source].tables;
-  const size_t i = FindTable(tables, key);
+  const size_t i = sources_[source].FindTable(order_, key);
   if (i == tables.size()) return std::nullopt;
   LISSOM_ASSIGN_OR_RETURN(const TablePin table, tables[i]->Pin(options_));
   const TableRangeDeletes& ranges = table->range_deletes();
@@ -135,7 +127,7 @@ SequenceNumber ViewRangeDeletes::NewestChange(std::string_view key,
     return std::min(sequence_, memtable->largest_sequence());
   }
   const Version::Tables tables = sources_[source].tables;
-  const size_t i = FindTable(tables, key);
+  const size_t i = sources_[source].FindTable(order_, key);
   if (i == tables.size()) return sequence_;
   return std::min(sequence_, tables[i]->meta().largest_sequence);
 }

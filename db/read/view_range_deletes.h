@@ -80,8 +80,6 @@ class ViewRangeDeletes {
   const KeyOrder& order() const { return order_; }
 
  private:
-  // Returns the index of the first table that does not end before `key`.
-  size_t FindTable(Version::Tables tables, std::string_view key) const;
   absl::Status NarrowToTable(size_t source, std::string_view key,
                              Stretch* stretch) const;
   absl::StatusOr<const RangeDeletes*> BlockOf(size_t source,

@@ -91,6 +91,14 @@ KeyBounds KeyBoundsOf(const KeyOrder& order, const ReadOptions& options) {
   return bounds;
 }
 
+size_t ViewSource::FindTable(const KeyOrder& order,
+                             std::string_view key) const {
+  const auto first = std::partition_point(
+      tables.begin(), tables.end(),
+      [&](const auto& table) { return table->meta().EndsBefore(order, key); });
+  return static_cast<size_t>(first - tables.begin());
+}
+
 std::vector<ViewSource> SourcesOf(const View& view, const KeyBounds& bounds) {
   std::vector<ViewSource> sources;
   for (const Ref<const Memtable>& memtable : view.memtables()) {
@@ -167,14 +175,11 @@ std::unique_ptr<InternalIterator> NewViewIterator(
 const TableFile* TableOfSource(const View& view, const KeyBounds& bounds,
                                size_t source, std::string_view user_key) {
   if (source < view.memtables().size()) return nullptr;
-  const Version::Tables tables = SourcesOf(view, bounds)[source].tables;
+  const ViewSource its = SourcesOf(view, bounds)[source];
   // If the manifest is damaged, a table may have keys that are not in the range
   // that the manifest names.
-  const auto table =
-      std::partition_point(tables.begin(), tables.end(), [&](const auto& each) {
-        return each->meta().EndsBefore(view.version().order(), user_key);
-      });
-  return table == tables.end() ? nullptr : table->get();
+  const size_t i = its.FindTable(view.version().order(), user_key);
+  return i == its.tables.size() ? nullptr : its.tables[i].get();
 }
 
 }  // namespace lissom

@@ -46,6 +46,9 @@ KeyBounds KeyBoundsOf(const KeyOrder& order, const ReadOptions& options);
 struct ViewSource {
   const Memtable* memtable = nullptr;
   Version::Tables tables = {};
+
+  // Returns the index of the first table that does not end before `key`.
+  size_t FindTable(const KeyOrder& order, std::string_view key) const;
 };
 
 // Returns the memtables, each table of level 0, and each deeper level, newest
