@@ -16,12 +16,6 @@
 namespace lissom {
 namespace {
 
-constexpr TableReadOptions kWholeTable = {
-    .fill_cache = false,
-    .readahead_bytes = size_t{256} << 10,
-    .io = {.kind = IoContext::Kind::kTable,
-           .priority = IoContext::Priority::kCompaction}};
-
 uint64_t BytesWithTrailer(const BlockHandle& handle) {
   return handle.stored_size + kBlockTrailerSize;
 }

@@ -19,6 +19,13 @@
 
 namespace lissom {
 
+// How a check reads a file from its start to its end.
+inline constexpr TableReadOptions kWholeTable = {
+    .fill_cache = false,
+    .readahead_bytes = size_t{256} << 10,
+    .io = {.kind = IoContext::Kind::kTable,
+           .priority = IoContext::Priority::kCompaction}};
+
 // What a table says about itself.
 struct TableIdentity {
   FileId id;

@@ -6,6 +6,7 @@
 #include <set>
 #include <vector>
 
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/history/visibility.h"
 #include "table/properties.h"
@@ -14,12 +15,6 @@
 
 namespace lissom {
 namespace {
-
-constexpr TableReadOptions kVerify = {
-    .fill_cache = false,
-    .readahead_bytes = size_t{256} << 10,
-    .io = {.kind = IoContext::Kind::kTable,
-           .priority = IoContext::Priority::kCompaction}};
 
 // Are the covers true? Others would remove tables that are needed.
 bool AreTrue(const std::vector<Cover>& covers, const RangeDeletes& ranges) {
@@ -34,7 +29,7 @@ absl::StatusOr<bool> HasItsRest(const TableMetadata& said,
                                 const TableReader& table) {
   uint64_t entries = 0;
   BlobUseCheck blobs(said.blob_files);
-  const std::unique_ptr<InternalIterator> it = table.NewIterator(kVerify);
+  const std::unique_ptr<InternalIterator> it = table.NewIterator(kWholeTable);
   for (it->SeekToFirst(); it->Valid(); it->Next(), ++entries) {
     if (IsApart(it->key().kind()) && !blobs.Add(it->value())) return false;
   }
@@ -56,7 +51,7 @@ absl::Status CompareWithManifest(const std::string& path,
     return absl::OkStatus();
   }
   LISSOM_ASSIGN_OR_RETURN(const Ref<const RangeDeleteBlock> ranges,
-                          table.range_deletes().FetchAll(kVerify));
+                          table.range_deletes().FetchAll(kWholeTable));
   const uint64_t range_deletes = TableRangeDeletes::CountOf(
       ranges->set, table.range_deletes().is_divided());
   if (said.entries == found.entries && said.tombstones == found.tombstones &&
@@ -74,20 +69,6 @@ absl::Status CompareWithManifest(const std::string& path,
   return CorruptionError(path, 0, "the table does not match the manifest");
 }
 
-absl::Status VerifyBlobFiles(const BlobSet& blobs,
-                             absl::FunctionRef<absl::Status()> may_go_on,
-                             std::set<uint64_t>* gone) {
-  for (const BlobSet::Entry& entry : blobs.files()) {
-    absl::Status status = entry.file->Verify(kVerify, may_go_on);
-    if (gone != nullptr && IsMissingFile(status)) {
-      gone->insert(entry.number);
-    } else if (!status.ok()) {
-      return status;
-    }
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 absl::Status VerifyTables(const TableSource& source, const Version& version,
@@ -95,26 +76,33 @@ absl::Status VerifyTables(const TableSource& source, const Version& version,
                           std::set<uint64_t>* gone) {
   // This cache has no room, so every block is read from its file.
   const auto no_cache = std::make_shared<BlockCache>(0);
+  const auto note_if_gone = [gone](const absl::Status& status,
+                                   uint64_t number) {
+    if (gone == nullptr || !IsMissingFile(status)) return false;
+    gone->insert(number);
+    return true;
+  };
   for (int level = 0; level < Version::kLevels; ++level) {
     for (const auto& table : version.level(level)) {
       LISSOM_RETURN_IF_ERROR(may_go_on());
       const absl::StatusOr<std::unique_ptr<TableReader>> opened =
           OpenTableReader(source, table->meta(), no_cache, /*cache_key=*/0,
-                          kVerify.io);
-      if (gone != nullptr && IsMissingFile(opened.status())) {
-        gone->insert(table->meta().number);
-        continue;
-      }
+                          kWholeTable.io);
+      if (note_if_gone(opened.status(), table->meta().number)) continue;
       LISSOM_RETURN_IF_ERROR(opened.status());
       const TableReader* const reader = opened->get();
       LISSOM_ASSIGN_OR_RETURN(const EntryCounts counts,
-                              reader->VerifyAndCount(kVerify, may_go_on));
+                              reader->VerifyAndCount(kWholeTable, may_go_on));
       LISSOM_RETURN_IF_ERROR(CompareWithManifest(
           TableFileName(source.directory, table->meta().number), table->meta(),
           *reader, counts));
     }
   }
-  return VerifyBlobFiles(version.blobs(), may_go_on, gone);
+  for (const BlobSet::Entry& entry : version.blobs().files()) {
+    absl::Status status = entry.file->Verify(kWholeTable, may_go_on);
+    if (!status.ok() && !note_if_gone(status, entry.number)) return status;
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace lissom
