@@ -161,13 +161,8 @@ DescriptorHolder::Closed OpenTables::CloseIdleFile() {
   if (count() < before) return Closed::kNow;
   // More tables would only wait for the same reads.
   if (4 * retired_.size() >= before) return Closed::kSoon;
-  Ref<const OpenTable> closed;
-  {
-    MutexLock lock(mu_);
-    closed = TakeVictim(/*any=*/false);
-  }
-  if (!closed) return retired_.size() > 0 ? Closed::kSoon : Closed::kAllInUse;
-  retired_.Add(std::move(closed));
+  if (!RetireVictim())
+    return retired_.size() > 0 ? Closed::kSoon : Closed::kAllInUse;
   return retired_.ReclaimOwn() ? Closed::kNow : Closed::kSoon;
 }
 
@@ -209,26 +204,25 @@ void OpenTables::CloseDownToLimits() {
 bool OpenTables::CloseSome() {
   retired_.Reclaim();
   size_t wanted = 0;
+  {
+    MutexLock lock(mu_);
+    wanted = (std::min<size_t>(shown_, count()) + 3) / 4;
+  }
   size_t taken = 0;
-  do {
-    std::array<Ref<const OpenTable>, kBatch> closed;
-    size_t count = 0;
-    {
-      MutexLock lock(mu_);
-      if (wanted == 0) {
-        wanted = (std::min<size_t>(shown_, this->count()) + 3) / 4;
-      }
-      for (; count < kBatch && taken + count < wanted; ++count) {
-        closed[count] = TakeVictim(/*any=*/false);
-        if (!closed[count]) break;
-      }
-    }
-    if (count == 0) break;
-    for (size_t i = 0; i < count; ++i) retired_.Add(std::move(closed[i]));
-    taken += count;
-  } while (taken < wanted);
+  while (taken < wanted && RetireVictim()) ++taken;
   retired_.Reclaim();
   return taken != 0;
+}
+
+bool OpenTables::RetireVictim() {
+  Ref<const OpenTable> closed;
+  {
+    MutexLock lock(mu_);
+    closed = TakeVictim(/*any=*/false);
+  }
+  if (!closed) return false;
+  retired_.Add(std::move(closed));
+  return true;
 }
 
 void OpenTables::Show(TablePlace& place, const Ref<const OpenTable>& table) {

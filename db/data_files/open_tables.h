@@ -292,6 +292,8 @@ class OpenTables final : private DescriptorHolder {
   bool Over(uint64_t tables, uint64_t bytes) const;
   void CloseDownToLimits();
   Closed CloseIdleFile() override;
+  // Moves a table with a descriptor to retired_. False: none can be closed.
+  bool RetireVictim();
   // `any`: it need not have a descriptor.
   Ref<const OpenTable> TakeVictim(bool any) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   Ref<const OpenTable> Unlink(TablePlace& place)
