@@ -85,7 +85,9 @@ class CheckpointWriter {
     if (status.ok()) return status;
     // If some of the files cannot be removed, the rest must not look like a
     // corrupt database.
-    if (is_unmarked_) Quietly([this] { MarkUnfinished().IgnoreError(); });
+    if (is_unmarked_)
+      Quietly(
+          [this] { MarkUnfinishedCheckpoint(*files_, path_).IgnoreError(); });
     Quietly([this] {
       // What cannot be removed now can be destroyed later.
       RemoveDatabase(*files_, path_, &state_, std::move(lock_),
@@ -128,7 +130,7 @@ class CheckpointWriter {
   absl::Status Fill() {
     // The mark comes before any other file: Destroy would take tables alone for
     // a user's. It needs no LOCK beside the mark, so one sync serves both.
-    LISSOM_RETURN_IF_ERROR(MarkUnfinished());
+    LISSOM_RETURN_IF_ERROR(MarkUnfinishedCheckpoint(*files_, path_));
     LISSOM_RETURN_IF_ERROR(SyncNameOf(*files_, path_));
     LISSOM_SYNC_POINT("Checkpoint:BeforeTables");
     for (const FrozenDb::File& file : db_.files) {
@@ -174,10 +176,6 @@ class CheckpointWriter {
     }
     if (!db_.rocksdb_options.has_value()) return absl::OkStatus();
     return WriteRocksDbOptions(*files_, path_, *db_.rocksdb_options);
-  }
-
-  absl::Status MarkUnfinished() {
-    return MarkUnfinishedCheckpoint(*files_, path_);
   }
 
   absl::Status AddFile(const FrozenDb::File& from) {

@@ -145,10 +145,8 @@ bool WillOnlyMove(const FlushInput& input, InternalIterator& entries) {
   entries.SeekToFirst();
   if (input.version->OverlapsBelow(0, {entries.key().user_key, last}))
     return false;
-  for (int n = 0; n < Version::kLevels; ++n) {
-    if (!input.version->level(n).empty()) return true;
-  }
-  return false;  // The first table says nothing about the order.
+  // The first table says nothing about the order.
+  return input.version->TableCount() != 0;
 }
 
 // What a flush has written so far.

@@ -11,10 +11,12 @@
 namespace lissom {
 
 void OperandWriter::Begin(const InternalKeyView& newest,
-                          std::string_view operand, const Place& place) {
+                          std::string_view operand, const EntryPlace& place,
+                          bool may_lie_deeper) {
   LISSOM_DCHECK(!pending());
   user_key_.assign(newest.user_key);
   place_ = place;
+  may_lie_deeper_ = may_lie_deeper;
   chain_.Add(newest.sequence(), operand);
 }
 
@@ -45,7 +47,7 @@ absl::Status OperandWriter::Fold(const InternalKeyView& version,
 
 absl::Status OperandWriter::End(bool has_older) {
   return WriteChain([&](const Source& source) {
-    if (has_older || place_.may_lie_deeper) {
+    if (has_older || may_lie_deeper_) {
       return WriteOperands(source, /*fold=*/true);
     }
     bool is_written = false;
@@ -143,12 +145,10 @@ absl::Status OperandWriter::WriteOperands(const Source& source, bool fold) {
 
 absl::Status OperandWriter::Write(SequenceNumber sequence, EntryKind kind,
                                   std::string_view value) {
+  const EntryPlace place = place_;
+  place_.may_cut = false;
   return AddByRules(input_.rules, {user_key_, PackTrailer(sequence, kind)},
-                    value,
-                    {.may_cut = std::exchange(place_.may_cut, false),
-                     .is_newest = place_.is_newest,
-                     .hides_nothing = place_.hides_nothing},
-                    output_, counts_);
+                    value, place, output_, counts_);
 }
 
 }  // namespace lissom

@@ -42,17 +42,10 @@ class OperandWriter {
         counts_(counts),
         chain_(output.merge_operator(), kStepBytes) {}
 
-  // What Begin needs to know of the key.
-  struct Place {
-    bool may_cut = false;  // As in TableOutput::Add.
-    bool may_lie_deeper = true;
-    bool is_newest = false;  // These two are as in EntryPlace.
-    bool hides_nothing = false;
-  };
   // Begins with an operand that was not folded with a newer one. Requires: not
-  // pending().
+  // pending(). `may_lie_deeper` is as in EntryFilter::KeyMayLieDeeper.
   void Begin(const InternalKeyView& newest, std::string_view operand,
-             const Place& place);
+             const EntryPlace& place, bool may_lie_deeper);
   // Are there operands that are not written yet?
   bool pending() const { return chain_.count() > 0; }
   // The next older version, which is the current entry of the input and has the
@@ -80,7 +73,8 @@ class OperandWriter {
   OutputCounts& counts_;
   OperandChain chain_;
   std::string user_key_;
-  Place place_;
+  EntryPlace place_;
+  bool may_lie_deeper_ = true;
 };
 
 }  // namespace lissom

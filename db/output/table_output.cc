@@ -571,9 +571,9 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
         if (NeedsOlder(key.kind())) {
           operands.Begin(key, value,
                          {.may_cut = !key_has_output,
-                          .may_lie_deeper = filter.KeyMayLieDeeper(),
                           .is_newest = filter.at_new_key(),
-                          .hides_nothing = filter.HidesNothing(key)});
+                          .hides_nothing = filter.HidesNothing(key)},
+                         filter.KeyMayLieDeeper());
         } else if (has_rules) [[unlikely]] {
           LISSOM_RETURN_IF_ERROR(AddByRules(
               input.rules, key, value,
