@@ -91,19 +91,18 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   Reader& reader() const { return *reader_; }
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options);
 
-  // As in lissom/db.h.
+  // As in lissom/db.h. Only a writable database overrides Write and PutLarge.
   virtual absl::Status Close() = 0;
-  virtual absl::Status Write(const WriteOptions& options,
-                             const WriteBatch& batch) = 0;
+  virtual absl::Status Write(const WriteOptions&, const WriteBatch&) {
+    return ReadOnlyError();
+  }
   // A value of this size or more is not copied into a batch. PutLarge writes
   // it.
   static constexpr size_t kLargeValueBytes = size_t{16} << 10;
-  virtual absl::Status PutLarge(const WriteOptions& options,
-                                const ColumnFamily& family,
-                                std::string_view key, std::string_view value) {
-    WriteBatch batch;
-    batch.Put(family, key, value);
-    return Write(options, batch);
+  virtual absl::Status PutLarge(const WriteOptions&, const ColumnFamily&,
+                                std::string_view /*key*/,
+                                std::string_view /*value*/) {
+    return ReadOnlyError();
   }
   virtual absl::Status Resume() = 0;
   virtual absl::Status WaitForIdle() = 0;

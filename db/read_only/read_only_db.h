@@ -82,10 +82,6 @@ class ReadOnlyDb final : public DbCore {
     return closed() ? ClosedError() : absl::OkStatus();
   }
 
-  absl::Status Write(const WriteOptions&, const WriteBatch&) override {
-    return ReadOnlyError();
-  }
-
   const std::shared_ptr<FileSystem>& file_system() const override {
     return options_.file_system;
   }
