@@ -1,7 +1,6 @@
 #include "db/filename.h"
 
-#include <cinttypes>
-#include <cstdio>
+#include "absl/strings/str_cat.h"
 
 namespace lissom {
 namespace {
@@ -10,9 +9,8 @@ constexpr std::string_view kReserveName = "CURRENT.000000.tmp";
 
 std::string Numbered(const std::string& directory, const char* before,
                      uint64_t number, const char* after) {
-  char digits[32];
-  std::snprintf(digits, sizeof digits, "%06" PRIu64, number);
-  return directory + "/" + before + digits + after;
+  return absl::StrCat(directory, "/", before,
+                      absl::Dec(number, absl::kZeroPad6), after);
 }
 
 // A number has at least six digits, no leading zero beyond that, and at most 64
@@ -106,9 +104,8 @@ std::string ManifestFileName(const std::string& directory, uint64_t number) {
 }
 std::string SyncedEditFileName(const std::string& directory, uint64_t manifest,
                                uint64_t edit) {
-  char after[32];
-  std::snprintf(after, sizeof after, "-%06" PRIu64, edit);
-  return Numbered(directory, "SYNCED-", manifest, after);
+  return absl::StrCat(Numbered(directory, "SYNCED-", manifest, "-"),
+                      absl::Dec(edit, absl::kZeroPad6));
 }
 std::string CurrentFileName(const std::string& directory) {
   return directory + "/CURRENT";
