@@ -28,14 +28,14 @@ build_binding() {  # build_binding TARGET SOURCE BUILD TARGET_OF_CMAKE CMAKE_ARG
 }
 
 # A library for macOS stays as it is, because the linker has signed it.
-finish_library() {  # finish_library TARGET FILE
+finish_library() {  # finish_library TARGET FILE [FLAG_OF_STRIP...]
   case $1 in
     manylinux-*)
-      "$work/$1/bin/strip" "$2"
+      "$work/$1/bin/strip" "${@:3}" "$2"
       "$tools/bin/patchelf" --remove-rpath "$2"  # conda-forge's g++ adds its own folder.
       ;;
     musl-*)
-      strip "$2"
+      strip "${@:3}" "$2"
       # This is the name that Alpine and auditwheel use. musl's loader accepts both.
       "$tools/bin/patchelf" --replace-needed libc.so libc.musl-x86_64.so.1 "$2"
       ;;

@@ -30,7 +30,7 @@ for target; do
   rm -f "$build"/src/java/liblissom-java.*  # strip can damage what patchelf has changed.
   build_binding "$target" "$root" "$build" lissom_java -DLISSOM_BUILD_JAVA=ON -DLISSOM_INSTALL=OFF
   library=$(compgen -G "$build/src/java/liblissom-java.*")
-  finish_library "$target" "$library"
+  finish_library "$target" "$library" --strip-debug  # Profilers need the symbol table.
   libraries+=("${platform[$target]}=$library")
 done
 "$root/cmake/java/jar.sh" package "$work/jar" "$work/$1/prefix/licenses" "${libraries[@]}"
