@@ -52,9 +52,10 @@ struct PutExpiry {
   }
 };
 
-// As SstFileWriter::Create.
+// As SstFileWriter::Create. `is_users`: the file is not one of a database.
 absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
-    const Options& options, const std::string& path, PutExpiry expiry);
+    const Options& options, const std::string& path, PutExpiry expiry,
+    bool is_users = false);
 
 // How RewriteExternalFile writes.
 struct RewriteTerms {

@@ -325,7 +325,9 @@ class ExternalFileWriter final : public SstFileWriter {
   absl::Status status_;  // The error that has ended the writer.
 };
 
-absl::StatusOr<std::unique_ptr<SstFileWriter>> NewExternalFileWriter(
+}  // namespace
+
+absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
     const Options& options, const std::string& path, PutExpiry expiry,
     bool is_users) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<SstFileWriter>> {
@@ -340,16 +342,9 @@ absl::StatusOr<std::unique_ptr<SstFileWriter>> NewExternalFileWriter(
   });
 }
 
-}  // namespace
-
 absl::StatusOr<std::unique_ptr<SstFileWriter>> SstFileWriter::Create(
     const Options& options, const std::string& path) {
-  return NewExternalFileWriter(options, path, /*expiry=*/{}, /*is_users=*/true);
-}
-
-absl::StatusOr<std::unique_ptr<SstFileWriter>> CreateExternalFile(
-    const Options& options, const std::string& path, PutExpiry expiry) {
-  return NewExternalFileWriter(options, path, expiry, /*is_users=*/false);
+  return CreateExternalFile(options, path, /*expiry=*/{}, /*is_users=*/true);
 }
 
 }  // namespace lissom
