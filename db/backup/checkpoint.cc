@@ -85,9 +85,10 @@ class CheckpointWriter {
     if (status.ok()) return status;
     // If some of the files cannot be removed, the rest must not look like a
     // corrupt database.
-    if (is_unmarked_)
+    if (is_unmarked_) {
       Quietly(
           [this] { MarkUnfinishedCheckpoint(*files_, path_).IgnoreError(); });
+    }
     Quietly([this] {
       // What cannot be removed now can be destroyed later.
       RemoveDatabase(*files_, path_, &state_, std::move(lock_),

@@ -150,7 +150,7 @@ class Reader {
   // calls this function again.
   void DeleteAfterIterators();
   uint64_t open_iterators() const { return iterators_.Get(); }
-  const ReaderDeps& deps() const { return deps_; }  // For db/bindings.h.
+  const ReaderDeps& deps() const { return deps_; }
 
  private:
   // With kExpiry a value in a blob file is not read.

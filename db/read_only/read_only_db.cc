@@ -434,7 +434,7 @@ DbCore::Measured ReadOnlyDb::Measure(const Family* family, bool with_counters) {
   if (with_counters) metrics_.ReadInto(&metrics);
   const ShownTree* const own =
       state->TreeOf(family == nullptr ? 0 : family->id);
-  return {std::move(metrics), own == nullptr ? nullptr : own->version};
+  return {metrics, own == nullptr ? nullptr : own->version};
 }
 
 std::string ReadOnlyDb::DatabaseId() {
