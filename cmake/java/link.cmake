@@ -14,4 +14,6 @@ add_dependencies(lissom_java ${lissom_parts})
 list(TRANSFORM lissom_parts REPLACE ".+" "$<TARGET_FILE:\\0>")
 set_property(TARGET lissom_java PROPERTY LINK_LIBRARIES
   -Wl,--start-group ${lissom_parts} ${lissom_archives} -Wl,--end-group Threads::Threads)
-target_link_options(lissom_java PRIVATE -static-libstdc++ LINKER:--gc-sections,--as-needed)
+# The symbol table stays, so that profilers can name the functions.
+target_link_options(lissom_java PRIVATE -static-libstdc++
+  LINKER:--gc-sections,--as-needed,--strip-debug)

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Checks what a jar contains, and that its native libraries need only the system's C library and
-# export only JNI's names. The jars of its sources and its Javadoc lie beside it.
+# Checks what a jar contains, and that its native libraries need only the system's C library,
+# export only JNI's names, and keep their function names but no debug information. The jars of its
+# sources and its Javadoc lie beside it.
 #
 #   jar.sh JAR [--release]
 #
@@ -17,7 +18,7 @@ trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
 check_elf() {  # check_elf LIBRARY
-  local dynamic names
+  local dynamic names sections
   dynamic=$(readelf --dynamic "$1")
   ! grep -E 'RPATH|RUNPATH' <<<"$dynamic" || fail "$1 searches the builder's folders"
   ! grep NEEDED <<<"$dynamic" | grep -vE '\[(lib(c|m|dl|rt|pthread|gcc_s)\.|ld-linux)' ||
@@ -25,6 +26,10 @@ check_elf() {  # check_elf LIBRARY
   # Another library of the process may have its own Abseil, zstd or C++ library.
   names=$(nm --dynamic --defined-only --extern-only --just-symbols "$1")
   [[ $names == JNI_OnLoad ]] || fail "$1 must export only JNI_OnLoad, but exports: $names"
+  names=$(nm --defined-only "$1")
+  [[ $names == *' t _ZN6lissom'* ]] || fail "$1 lacks the function names that a profiler needs"
+  sections=$(readelf --section-headers --wide "$1")
+  ! grep -E '\.z?debug_' <<<"$sections" || fail "$1 has this debug information"
 }
 
 check_mach_o() {  # check_mach_o LIBRARY
@@ -33,6 +38,8 @@ check_mach_o() {  # check_mach_o LIBRARY
   ! grep -vE 'liblissom-java|/usr/lib/libSystem' <<<"$used" || fail "$1 needs these from the system"
   # macOS binds each symbol to one library, so other exported names do no harm there.
   [[ $(llvm-nm --defined-only --extern-only "$1") == *_JNI_OnLoad* ]] || fail "$1 lacks JNI's names"
+  [[ $(llvm-nm --defined-only "$1") == *' t __ZN6lissom'* ]] ||
+    fail "$1 lacks the function names that a profiler needs"
 }
 
 check_release() {
