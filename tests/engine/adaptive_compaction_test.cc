@@ -16,11 +16,11 @@
 #include "lissom/sst_file.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::adaptive_compaction_test {

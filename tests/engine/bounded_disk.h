@@ -22,10 +22,10 @@
 #include "lissom/db.h"
 #include "lissom/sst_file.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 

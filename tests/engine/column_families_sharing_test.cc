@@ -18,9 +18,9 @@
 #include "tests/engine/column_families_world.h"
 #include "tests/support/allocated_bytes.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::column_families_sharing_test {

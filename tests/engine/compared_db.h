@@ -23,6 +23,7 @@
 #include "tests/engine/model.h"
 #include "tests/engine/model_cursor.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/operations/batch_changes.h"
 #include "tests/support/operations/operation_counts.h"
 #include "tests/support/operations/target.h"
@@ -30,7 +31,6 @@
 #include "tests/support/operations/write_ways.h"
 #include "tests/support/simulated_executor.h"
 #include "util/hash.h"
-#include "util/os/manual_clock.h"
 #include "util/strings.h"
 
 namespace lissom::model {

@@ -24,6 +24,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/operations/junk_filter.h"
 #include "tests/support/operations/wall_clock.h"
 #include "tests/support/packed_tables.h"
@@ -32,7 +33,6 @@
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 #include "util/threads/sync_point.h"
 

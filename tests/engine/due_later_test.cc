@@ -11,9 +11,9 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::due_later_test {

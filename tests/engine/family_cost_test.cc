@@ -13,9 +13,9 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::family_cost_test {

@@ -29,6 +29,7 @@
 #include "tests/engine/option_sets.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/operations/copy_ways.h"
 #include "tests/support/operations/feed_read.h"
 #include "tests/support/operations/junk_filter.h"
@@ -39,7 +40,6 @@
 #include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::fault_test {

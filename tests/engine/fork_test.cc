@@ -17,7 +17,7 @@
 #include "lissom/db.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::fork_test {

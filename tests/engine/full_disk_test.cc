@@ -17,10 +17,10 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/engine/resume_options.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::full_disk_test {

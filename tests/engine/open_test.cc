@@ -18,10 +18,10 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "tests/support/this_system.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::open_test {
 namespace {

@@ -9,9 +9,9 @@
 #include "db/data_files/table_check.h"
 #include "gtest/gtest.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/packed_tables.h"
 #include "tests/support/records.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::db_on_disk {

@@ -19,10 +19,10 @@
 #include "gtest/gtest.h"
 #include "lissom/db.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::model {

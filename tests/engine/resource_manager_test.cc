@@ -15,9 +15,9 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "util/memory/block_memory.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::resource_manager_test {

@@ -24,10 +24,10 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/hooked_executor.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/error.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::resume_case_test {

@@ -31,9 +31,9 @@
 #include "tests/engine/resume_options.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 #include "util/threads/sync_point.h"
 

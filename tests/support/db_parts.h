@@ -26,8 +26,8 @@
 #include "db/write/lock_table.h"
 #include "lissom/event_listener.h"
 #include "lissom/testing/fault_injection_file_system.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom {
 

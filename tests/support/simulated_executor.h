@@ -25,7 +25,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/executor.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom {

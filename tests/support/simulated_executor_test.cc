@@ -10,8 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::simulated_executor_test {
 namespace {

@@ -15,8 +15,8 @@
 #include "table/merging_iterator.h"
 #include "table/table_reader.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/table/table_testing.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::table_io_test {
 namespace {

@@ -14,11 +14,11 @@
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::table_trim_test {

@@ -11,10 +11,10 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/open_db.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::flush_triggers_test {

@@ -11,8 +11,8 @@
 #include "lissom/transaction.h"
 #include "tests/db/backup/db_on_disk.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/small_disk.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::blob_life_test {

@@ -20,9 +20,9 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/thread_scheduler.h"
 
 namespace lissom::file_remover_test {

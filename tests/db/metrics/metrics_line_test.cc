@@ -14,7 +14,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/db/metrics/sample_metrics.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::metrics_line_test {

@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "lissom/merge_operator.h"
 #include "tests/db/read/view_world.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::merged_entry_test {
 namespace {

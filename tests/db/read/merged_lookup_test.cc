@@ -12,8 +12,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::merged_lookup_test {
 namespace {

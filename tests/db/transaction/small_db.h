@@ -10,9 +10,9 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom {

@@ -17,8 +17,8 @@
 #include "lissom/write_batch.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/ignores_case.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::lock_table_test {

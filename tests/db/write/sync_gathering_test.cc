@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "gtest/gtest.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"
 

@@ -22,7 +22,7 @@
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom {
 

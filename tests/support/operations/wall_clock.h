@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom {
 

@@ -22,8 +22,8 @@
 #include "lissom/status.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
+#include "tests/support/manual_clock.h"
 #include "tests/util/os/posix_world.h"
-#include "util/os/manual_clock.h"
 #include "util/os/system/process.h"
 #include "util/threads/sync_point.h"
 

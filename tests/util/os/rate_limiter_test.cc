@@ -18,8 +18,8 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::rate_limiter_test {

@@ -10,8 +10,8 @@
 
 #include "gtest/gtest.h"
 #include "lissom/clock.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::mutex_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "tests/src/distributed/member/test_member.h"
 #include "tests/src/distributed/net/tls/test_certificates.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::certificate_alarms_test {
 namespace {

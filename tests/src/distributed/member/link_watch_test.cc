@@ -5,7 +5,7 @@
 #include "src/distributed/cluster/controller/membership.h"
 #include "tests/src/distributed/net/links/recording_receiver.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::link_watch_test {
 namespace {

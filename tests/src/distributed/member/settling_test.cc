@@ -7,7 +7,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::settling_test {
 namespace {

@@ -14,9 +14,9 @@
 #include "gtest/gtest.h"
 #include "src/distributed/server/http_routes.h"
 #include "tests/src/distributed/server/test_client.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/temporary_directory.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::server::http_port_test {
 namespace {

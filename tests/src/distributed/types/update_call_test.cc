@@ -13,7 +13,7 @@
 #include "gtest/gtest.h"
 #include "src/distributed/cluster/wire/call_errors.h"
 #include "src/distributed/types/update_groups.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::commands::update_call_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "tests/src/tools/cli/transcript.h"
 #include "tests/support/by_length.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::tools::families_test {
 namespace {

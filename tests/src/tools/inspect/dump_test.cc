@@ -24,9 +24,9 @@
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/by_length.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/records.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::tools::dump_test {
 namespace {

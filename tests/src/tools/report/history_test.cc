@@ -11,7 +11,7 @@
 #include "lissom/db.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::tools::history_test {
 namespace {

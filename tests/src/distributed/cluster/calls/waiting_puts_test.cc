@@ -16,8 +16,8 @@
 #include "src/distributed/cluster/store/db_store.h"
 #include "src/distributed/cluster/threads/ordered_calls.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/open_db.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::cluster::waiting_puts_test {
 namespace {

@@ -12,9 +12,9 @@
 #include "tests/src/distributed/cluster/map/created_map.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::cluster::map_updates_test {
 namespace {

@@ -23,9 +23,9 @@
 #include "tests/src/distributed/cluster/node/test_server.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/poll_again.h"
 #include "tests/support/test_env.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::cluster::node_test {
 namespace {

@@ -12,8 +12,8 @@
 #include "absl/time/time.h"
 #include "src/distributed/cluster/calls/timers.h"
 #include "tests/src/distributed/cluster/sim/event_queue.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
-#include "util/os/manual_clock.h"
 #include "util/random.h"
 
 namespace lissom::cluster {

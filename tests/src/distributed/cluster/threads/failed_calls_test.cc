@@ -2,7 +2,7 @@
 
 #include "gtest/gtest.h"
 #include "src/distributed/cluster/threads/open_calls.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::cluster::failed_calls_test {
 namespace {

@@ -9,7 +9,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "src/distributed/cluster/store/stored_keys.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::cluster::timed_store_test {
 namespace {

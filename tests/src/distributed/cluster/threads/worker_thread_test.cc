@@ -23,9 +23,9 @@
 #include "src/distributed/cluster/store/stored_keys.h"
 #include "tests/support/allocation_counter.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/test_env.h"
 #include "util/guarded.h"
-#include "util/os/manual_clock.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::cluster::worker_thread_test {

@@ -11,8 +11,8 @@
 #include "gtest/gtest.h"
 #include "tests/src/distributed/member/await.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/manual_clock.h"
 #include "tests/support/scheduling.h"
-#include "util/os/manual_clock.h"
 
 namespace lissom::call_queue_test {
 namespace {

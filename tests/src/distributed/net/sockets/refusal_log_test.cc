@@ -4,7 +4,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/src/distributed/net/links/recording_receiver.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::net::refusal_log_test {
 namespace {

@@ -16,7 +16,7 @@
 #include "src/distributed/cluster/wire/call_errors.h"
 #include "src/distributed/server/clients/shared_watches.h"
 #include "tests/src/distributed/server/fake_cluster.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::server::large_calls_test {
 namespace {

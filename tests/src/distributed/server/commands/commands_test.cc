@@ -16,7 +16,7 @@
 #include "src/distributed/server/context/command_info.h"
 #include "src/distributed/server/context/link_faults.h"
 #include "tests/src/distributed/cluster/map/created_map.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::server::commands_test {
 namespace {

@@ -18,7 +18,7 @@
 #include "src/distributed/server/context/scan_cursors.h"
 #include "tests/src/distributed/cluster/store/map_store.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::server::scan_commands_test {
 namespace {

@@ -13,7 +13,7 @@
 #include "src/distributed/server/scripts/script.h"
 #include "tests/src/distributed/server/fake_cluster.h"
 #include "tests/support/expect_ok.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::server::transactions_test {
 namespace {

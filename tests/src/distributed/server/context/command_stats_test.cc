@@ -13,7 +13,7 @@
 #include "src/distributed/server/clients/conversation.h"
 #include "src/distributed/server/server_metrics.h"
 #include "tests/src/distributed/server/fake_cluster.h"
-#include "util/os/manual_clock.h"
+#include "tests/support/manual_clock.h"
 
 namespace lissom::server::command_stats_test {
 namespace {

@@ -1,7 +1,7 @@
 // ManualClock is a clock for tests. Its time changes only when a test changes
 // it.
-#ifndef LISSOM_UTIL_OS_MANUAL_CLOCK_H_
-#define LISSOM_UTIL_OS_MANUAL_CLOCK_H_
+#ifndef LISSOM_TESTS_SUPPORT_MANUAL_CLOCK_H_
+#define LISSOM_TESTS_SUPPORT_MANUAL_CLOCK_H_
 
 #include "absl/time/time.h"
 #include "lissom/clock.h"
@@ -42,4 +42,4 @@ class ManualClock final : public Clock {
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_OS_MANUAL_CLOCK_H_
+#endif  // LISSOM_TESTS_SUPPORT_MANUAL_CLOCK_H_
