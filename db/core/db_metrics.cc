@@ -60,7 +60,7 @@ void AddTableCounters(const TableCounters& counters, Metrics* metrics) {
 }
 
 void AddCache(const BlockCache& cache, Metrics* metrics) {
-  metrics->block_cache_evictions += cache.counters().evictions;
+  metrics->block_cache_evictions += cache.evictions();
   metrics->block_cache_usage += cache.usage();
   metrics->block_cache_capacity += cache.capacity();
 }

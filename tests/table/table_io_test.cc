@@ -251,7 +251,7 @@ TEST_F(TableIoTest, AFullCacheKeepsABlockFromItsSecondMissOn) {
   const auto reader = Open(cache);
   // Each Get is for another block.
   for (int i = 0; i < kEntries; i += 20) Get(*reader, Key(i), {}).IgnoreError();
-  EXPECT_LT(cache->counters().evictions, 200u);  // Of 1,000 misses.
+  EXPECT_LT(cache->evictions(), 200u);  // Of 1,000 misses.
   std::vector<size_t> reads;
   for (int i = 0; i < 3; ++i) {
     asked_ = {};

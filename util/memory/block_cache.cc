@@ -550,8 +550,7 @@ class alignas(64) BlockCache::Shard {
   std::array<Queue, size_t{2} * kKept> queues_ ABSL_GUARDED_BY(mu_);
 };
 
-BlockCache::BlockCache(size_t capacity_bytes, Slots slots)
-    : capacity_(capacity_bytes), direct_(slots == Slots::kDirect) {
+BlockCache::BlockCache(size_t capacity_bytes) : capacity_(capacity_bytes) {
   shard_count_ = 1;
   while (shard_count_ < kMaxShards &&
          capacity_bytes / (2 * shard_count_) >= kMinShardBytes) {
@@ -669,7 +668,7 @@ const CachedBlock* BlockCache::Find(const Key& key) {
 const CachedBlock* BlockCache::Find(const Key& key,
                                     const Ref<BlockSlots>& slots,
                                     uint32_t slot) {
-  if (!slots || !direct_) return Find(key);
+  if (!slots) return Find(key);
   LISSOM_DCHECK(slot < slots->count_);
   const CachedBlock* block = FindInSlot(slots, slot);
   if (block != nullptr) return block;
@@ -685,7 +684,7 @@ const CachedBlock* BlockCache::Peek(const Key& key) const {
 
 void BlockCache::Link(const Key& key, const Ref<BlockSlots>& slots,
                       uint32_t slot) {
-  if (!slots || !direct_) return;
+  if (!slots) return;
   const uint64_t hash = HashOf(key);
   ShardOf(hash).Link(key, hash, slots, slot);
 }
@@ -790,10 +789,6 @@ size_t BlockCache::usage() const {
   size_t usage = 0;
   for (size_t i = 0; i < shard_count_; ++i) usage += shards_[i].usage();
   return usage;
-}
-
-BlockCache::Counters BlockCache::counters() const {
-  return {.evictions = evictions_.load(std::memory_order_relaxed)};
 }
 
 }  // namespace lissom

@@ -164,11 +164,7 @@ class BlockCache final {
   // each, so they go to the main queue at once.
   enum class Rank { kData, kIndex };
 
-  // How Find uses BlockSlots. kSearch ignores them: a test compares both modes
-  // to show that the slots do not change the results.
-  enum class Slots { kDirect, kSearch };
-
-  explicit BlockCache(size_t capacity_bytes, Slots slots = Slots::kDirect);
+  explicit BlockCache(size_t capacity_bytes);
   ~BlockCache();
   BlockCache(const BlockCache&) = delete;
   BlockCache& operator=(const BlockCache&) = delete;
@@ -190,11 +186,6 @@ class BlockCache final {
   }
   // Like Find(key), but it does not keep the block in the cache any longer.
   const CachedBlock* Peek(const Key& key) const;
-  // Like Find(key), but needs no EpochGuard, because it returns a Ref.
-  Ref<const CachedBlock> Lookup(const Key& key) {
-    EpochGuard guard;
-    return Ref<const CachedBlock>(Find(key));
-  }
 
   // Should a reader insert this data block, which it has just missed? If not,
   // the cache remembers the miss. Takes no lock.
@@ -275,10 +266,9 @@ class BlockCache final {
   // them is written to. Only the first call has an effect.
   void KeepPresentBlocks();
   size_t usage() const;  // Bytes charged.
-  struct Counters {
-    uint64_t evictions = 0;
-  };
-  Counters counters() const;
+  uint64_t evictions() const {
+    return evictions_.load(std::memory_order_relaxed);
+  }
 
   // Charged for each block in addition to its own bytes.
   static constexpr size_t kOverhead = 40;
@@ -319,7 +309,6 @@ class BlockCache final {
 
   std::atomic<size_t> capacity_;
   const Ref<BlockMemory> memory_ = MakeRef<BlockMemory>(capacity());
-  const bool direct_;
   std::atomic<bool> has_evicted_{false};  // Relaxed: only a hint.
   size_t shard_count_;                    // A power of two.
   // SetRoom follows each change of these four, and of the capacity.

@@ -66,7 +66,7 @@ TEST_F(CacheFillerTest, ASmallCacheGetsAPartOfTheTable) {
   constexpr size_t kBytes = 1 << 20;
   const TestTable table = BuildTable(OptionsWithCache(kBytes), entries_);
   EXPECT_GT(cache_->usage(), kBytes / 2);
-  EXPECT_EQ(cache_->counters().evictions, 0u);
+  EXPECT_EQ(cache_->evictions(), 0u);
   EXPECT_GT(ReadsOfAScan(table), 0);
   filler_.reset();
   EXPECT_EQ(cache_->usage(), 0u);

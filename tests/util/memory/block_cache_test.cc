@@ -17,6 +17,12 @@
 namespace lissom::block_cache_test {
 namespace {
 
+// Like BlockCache::Find, but needs no EpochGuard, because it returns a Ref.
+Ref<const CachedBlock> Lookup(BlockCache& cache, const BlockCache::Key& key) {
+  const EpochGuard guard;
+  return Ref<const CachedBlock>(cache.Find(key));
+}
+
 constexpr size_t kOverhead = BlockCache::kOverhead;
 
 std::atomic<int> living{0};
@@ -46,12 +52,12 @@ BlockCache::Key KeyOf(const Ref<const CachedBlock>& block) {
 
 TEST(BlockCache, FindsWhatWasInserted) {
   BlockCache cache(1000);
-  EXPECT_FALSE(cache.Lookup({1, 0}));
+  EXPECT_FALSE(Lookup(cache, {1, 0}));
   const Ref<const CachedBlock> block = Block({1, 0}, 100);
   EXPECT_EQ(cache.Insert({1, 0}, block).get(), block.get());
-  EXPECT_EQ(cache.Lookup({1, 0}).get(), block.get());
-  EXPECT_FALSE(cache.Lookup({0, 1}));
-  EXPECT_FALSE(cache.Lookup({1, 1}));
+  EXPECT_EQ(Lookup(cache, {1, 0}).get(), block.get());
+  EXPECT_FALSE(Lookup(cache, {0, 1}));
+  EXPECT_FALSE(Lookup(cache, {1, 1}));
   EXPECT_EQ(cache.usage(), 100u);
 }
 
@@ -67,8 +73,8 @@ TEST(BlockCache, HandsBackWhatDoesNotFit) {
   BlockCache cache(1000);
   cache.Insert({1, 0}, Block({1, 0}, 1000));
   EXPECT_TRUE(cache.Insert({1, 1}, Block({1, 1}, 1001)));
-  EXPECT_FALSE(cache.Lookup({1, 1}));
-  EXPECT_TRUE(cache.Lookup({1, 0}));  // And pushed nothing out.
+  EXPECT_FALSE(Lookup(cache, {1, 1}));
+  EXPECT_TRUE(Lookup(cache, {1, 0}));  // And pushed nothing out.
 }
 
 TEST(BlockCache, InsertIfRoomEvictsNothing) {
@@ -78,7 +84,7 @@ TEST(BlockCache, InsertIfRoomEvictsNothing) {
   EXPECT_FALSE(cache.InsertIfRoom({1, 1}, *Block({1, 1}, 401)));
   EXPECT_TRUE(cache.InsertIfRoom({1, 1}, *Block({1, 1}, 400)));
   EXPECT_EQ(cache.usage(), 1000u);
-  EXPECT_EQ(cache.counters().evictions, 0u);
+  EXPECT_EQ(cache.evictions(), 0u);
 }
 
 TEST(BlockCache, LargeBlocksDisplaceKeptPagesUntilItIsFull) {
@@ -109,7 +115,7 @@ TEST(BlockCache, APeekIsNoUse) {
 TEST(BlockCache, KeepsNothingWithoutCapacity) {
   BlockCache cache(0);
   EXPECT_TRUE(cache.Insert({1, 0}, Block({1, 0}, kOverhead)));
-  EXPECT_FALSE(cache.Lookup({1, 0}));
+  EXPECT_FALSE(Lookup(cache, {1, 0}));
   cache.Erase({1, 0});
   EXPECT_EQ(cache.usage(), 0u);
   EXPECT_EQ(living, 0);
@@ -118,35 +124,35 @@ TEST(BlockCache, KeepsNothingWithoutCapacity) {
 TEST(BlockCache, EvictsWhatNobodyAskedFor) {
   BlockCache cache(300);
   for (uint64_t i = 0; i < 3; ++i) cache.Insert({1, i}, Block({1, i}, 100));
-  cache.Lookup({1, 0});
+  Lookup(cache, {1, 0});
   EXPECT_FALSE(cache.has_evicted());
   cache.Insert({1, 3}, Block({1, 3}, 200));
   EXPECT_TRUE(cache.has_evicted());
-  EXPECT_TRUE(cache.Lookup({1, 0}));
-  EXPECT_FALSE(cache.Lookup({1, 1}));
-  EXPECT_FALSE(cache.Lookup({1, 2}));
-  EXPECT_TRUE(cache.Lookup({1, 3}));
-  EXPECT_EQ(cache.counters().evictions, 2u);
+  EXPECT_TRUE(Lookup(cache, {1, 0}));
+  EXPECT_FALSE(Lookup(cache, {1, 1}));
+  EXPECT_FALSE(Lookup(cache, {1, 2}));
+  EXPECT_TRUE(Lookup(cache, {1, 3}));
+  EXPECT_EQ(cache.evictions(), 2u);
 }
 
 TEST(BlockCache, AScanDoesNotPushOutWhatIsUsedOften) {
   BlockCache cache(10'000);
   for (uint64_t i = 0; i < 50; ++i) {
     cache.Insert({1, i}, Block({1, i}, 100));
-    cache.Lookup({1, i});
+    Lookup(cache, {1, i});
   }
   for (uint64_t i = 0; i < 1000; ++i) cache.Insert({2, i}, Block({2, i}, 100));
-  for (uint64_t i = 0; i < 50; ++i) EXPECT_TRUE(cache.Lookup({1, i})) << i;
+  for (uint64_t i = 0; i < 50; ++i) EXPECT_TRUE(Lookup(cache, {1, i})) << i;
 }
 
 TEST(BlockCache, WhatWasUsedOftenGoesInTheEnd) {
   BlockCache cache(10'000);
   for (uint64_t i = 0; i < 500; ++i) {
     cache.Insert({1, i}, Block({1, i}, 100));
-    cache.Lookup({1, i});
+    Lookup(cache, {1, i});
   }
-  EXPECT_FALSE(cache.Lookup({1, 0}));
-  EXPECT_TRUE(cache.Lookup({1, 499}));
+  EXPECT_FALSE(Lookup(cache, {1, 0}));
+  EXPECT_TRUE(Lookup(cache, {1, 499}));
 }
 
 TEST(BlockCache, AFullCacheOfUsedBlocksLooksAtFewToMakeRoom) {
@@ -154,22 +160,22 @@ TEST(BlockCache, AFullCacheOfUsedBlocksLooksAtFewToMakeRoom) {
   BlockCache cache(kBlocks * 100);
   for (uint64_t i = 0; i < kBlocks; ++i) {
     cache.Insert({1, i}, Block({1, i}, 100));
-    for (int use = 0; use < 3; ++use) cache.Lookup({1, i});
+    for (int use = 0; use < 3; ++use) Lookup(cache, {1, i});
   }
   cache.Insert({2, 0}, Block({2, 0}, 100));
-  EXPECT_EQ(cache.counters().evictions, 1u);
+  EXPECT_EQ(cache.evictions(), 1u);
   // The oldest of all, had each been given its three rounds.
-  EXPECT_TRUE(cache.Lookup({1, 0}));
+  EXPECT_TRUE(Lookup(cache, {1, 0}));
 }
 
 TEST(BlockCache, WhatComesBackSoonStays) {
   BlockCache cache(10'000);
   for (uint64_t i = 0; i < 105; ++i) cache.Insert({1, i}, Block({1, i}, 100));
-  EXPECT_FALSE(cache.Lookup({1, 0}));  // It went, and is remembered.
+  EXPECT_FALSE(Lookup(cache, {1, 0}));  // It went, and is remembered.
   cache.Insert({1, 0}, Block({1, 0}, 100));
   for (uint64_t i = 0; i < 85; ++i) cache.Insert({2, i}, Block({2, i}, 100));
-  EXPECT_TRUE(cache.Lookup({1, 0}));
-  EXPECT_FALSE(cache.Lookup({1, 50}));
+  EXPECT_TRUE(Lookup(cache, {1, 0}));
+  EXPECT_FALSE(Lookup(cache, {1, 50}));
 }
 
 // Reads `count` blocks of `file`, each `times` times in a row, as a table does.
@@ -179,7 +185,7 @@ uint64_t ReadBlocks(BlockCache& cache, uint64_t file, uint64_t count, int times,
   uint64_t inserted = 0;
   for (uint64_t i = 0; i < count * times; ++i) {
     const BlockCache::Key key = {file, i / times};
-    if (cache.Lookup(key)) continue;
+    if (Lookup(cache, key)) continue;
     if (misses != nullptr) ++*misses;
     if (!cache.Admits(key)) continue;
     cache.Insert(key, Block(key, 100));
@@ -193,7 +199,7 @@ TEST(BlockCache, AdmitsAtTheSecondMissWhileNewBlocksAreNotHit) {
   EXPECT_EQ(ReadBlocks(cache, 1, 100, 1), 100u);  // There is room.
   EXPECT_LT(ReadBlocks(cache, 2, 10'000, 1), 500u);
   EXPECT_EQ(ReadBlocks(cache, 3, 10, 2), 10u);
-  EXPECT_TRUE(cache.Lookup({3, 9}));
+  EXPECT_TRUE(Lookup(cache, {3, 9}));
 }
 
 // Some of the blocks overwrite each other's notes in every round.
@@ -230,7 +236,7 @@ TEST(BlockCache, AnIndexNeedNotProveItself) {
   BlockCache cache(10'000);
   cache.Insert({9, 0}, Block({9, 0}, 100), BlockCache::Rank::kIndex);
   for (uint64_t i = 0; i < 1000; ++i) cache.Insert({1, i}, Block({1, i}, 100));
-  EXPECT_TRUE(cache.Lookup({9, 0}));
+  EXPECT_TRUE(Lookup(cache, {9, 0}));
 }
 
 TEST(BlockCache, GrowsItsTables) {
@@ -239,7 +245,7 @@ TEST(BlockCache, GrowsItsTables) {
     cache.Insert({i % 7, i}, Block({i % 7, i}, 100));
   }
   for (uint64_t i = 0; i < 200'000; ++i) {
-    const Ref<const CachedBlock> block = cache.Lookup({i % 7, i});
+    const Ref<const CachedBlock> block = Lookup(cache, {i % 7, i});
     ASSERT_TRUE(block) << i;
     ASSERT_EQ(KeyOf(block), (BlockCache::Key{i % 7, i}));
   }
@@ -268,7 +274,7 @@ TEST(BlockCache, AReaderThatTakesLongDoesNotFillTheMemory) {
   BlockCache cache(kBlocks * kBytes);
   const auto read_much = [&cache] {
     for (uint64_t i = 0; i < uint64_t{20} * kBlocks; ++i) {
-      if (!cache.Lookup({1, i})) cache.Insert({1, i}, Block({1, i}, kBytes));
+      if (!Lookup(cache, {1, i})) cache.Insert({1, i}, Block({1, i}, kBytes));
     }
   };
   {
@@ -278,7 +284,7 @@ TEST(BlockCache, AReaderThatTakesLongDoesNotFillTheMemory) {
     EXPECT_LE(living, 2 * kBlocks);
   }
   cache.Insert({2, 0}, Block({2, 0}, kBytes));
-  EXPECT_TRUE(cache.Lookup({2, 0})) << "it goes on";
+  EXPECT_TRUE(Lookup(cache, {2, 0})) << "it goes on";
   cache.Reclaim();
   EXPECT_LE(living, kBlocks);
 }
@@ -360,7 +366,7 @@ TEST(BlockSlots, ChangeNoAnswer) {
   SCOPED_TRACE("LISSOM_SEED=" + std::to_string(seed));
   Random random(seed);
   BlockCache direct(20000);
-  BlockCache search(20000, BlockCache::Slots::kSearch);
+  BlockCache search(20000);
   Ref<BlockSlots> slots[3];
   for (Ref<BlockSlots>& s : slots) s = BlockSlots::Create(100);
   for (int i = 0; i < 50000; ++i) {
@@ -378,7 +384,7 @@ TEST(BlockSlots, ChangeNoAnswer) {
     }
     const EpochGuard guard;
     const CachedBlock* a = direct.Find(key, slots[key.file], slot);
-    const CachedBlock* b = search.Find(key, slots[key.file], slot);
+    const CachedBlock* b = search.Find(key);
     ASSERT_EQ(a == nullptr, b == nullptr) << i;
     if (a == nullptr) continue;
     ASSERT_EQ(a->charge(), b->charge());
@@ -390,7 +396,7 @@ TEST(BlockCache, ErasesBlocksOfBothQueues) {
   BlockCache cache(64 << 20);
   for (uint64_t i = 0; i < 200; ++i) {
     cache.Insert({i % 2, i}, Block({i % 2, i}, 1000));
-    if (i % 3 == 0) cache.Lookup({i % 2, i});
+    if (i % 3 == 0) Lookup(cache, {i % 2, i});
   }
   cache.Insert({1, 200}, Block({1, 200}, 1000), BlockCache::Rank::kIndex);
   for (uint64_t i = 0; i < 201; ++i) {
@@ -401,11 +407,11 @@ TEST(BlockCache, ErasesBlocksOfBothQueues) {
     }
   }
   EXPECT_EQ(cache.usage(), 100u * 1000);
-  EXPECT_EQ(cache.counters().evictions, 0u);
+  EXPECT_EQ(cache.evictions(), 0u);
   cache.Reclaim();
   EXPECT_EQ(living, 100);
   for (uint64_t i = 0; i < 200; ++i) {
-    EXPECT_EQ(static_cast<bool>(cache.Lookup({i % 2, i})), i % 2 == 0);
+    EXPECT_EQ(static_cast<bool>(Lookup(cache, {i % 2, i})), i % 2 == 0);
   }
 }
 
@@ -425,7 +431,7 @@ TEST(BlockCache, ABlockOutlivesItsEviction) {
     pinned = cache.Insert({1, 0}, Block({1, 0}, 100));
     cache.Insert({1, 1}, Block({1, 1}, 100));
     cache.Reclaim();
-    EXPECT_FALSE(cache.Lookup({1, 0}));
+    EXPECT_FALSE(Lookup(cache, {1, 0}));
     EXPECT_EQ(living, 2);
   }
   EXPECT_EQ(living, 1);
@@ -443,7 +449,7 @@ TEST(BlockCache, ChargesExactlyWhatItHolds) {
     if (random.OneIn(20)) {
       cache.Erase(key);
     } else if (random.OneIn(2)) {
-      cache.Lookup(key);
+      Lookup(cache, key);
     } else {
       const size_t charge =
           kOverhead + random.Uniform(random.OneIn(20) ? 30000 : 900);
@@ -456,7 +462,7 @@ TEST(BlockCache, ChargesExactlyWhatItHolds) {
     size_t sum = 0;
     int found = 0;
     for (const auto& [k, charge] : charges) {
-      if (!cache.Lookup({k.first, k.second})) continue;
+      if (!Lookup(cache, {k.first, k.second})) continue;
       sum += charge;
       ++found;
     }
@@ -493,7 +499,7 @@ TEST(BlockCache, ServesManyThreads) {
               ASSERT_EQ(static_cast<const TestBlock*>(found)->key(), key);
             }
           }
-          Ref<const CachedBlock> block = cache.Lookup(key);
+          Ref<const CachedBlock> block = Lookup(cache, key);
           if (!block) block = cache.Insert(key, Block(key, 4096));
           ASSERT_EQ(KeyOf(block), key);
           if (random.OneIn(50)) cache.Erase(key);
@@ -515,7 +521,7 @@ void InsertMany(BlockCache& cache, uint64_t file,
 }
 int CountCached(BlockCache& cache, uint64_t file) {
   int count = 0;
-  for (uint64_t i = 0; i < 100; ++i) count += cache.Lookup({file, i}) ? 1 : 0;
+  for (uint64_t i = 0; i < 100; ++i) count += Lookup(cache, {file, i}) ? 1 : 0;
   return count;
 }
 
