@@ -19,6 +19,7 @@
 #include "benchmarks/micro/key_shapes.h"
 #include "db/memtable/memtable.h"
 #include "db/memtable/memtable_memory.h"
+#include "tests/support/lone_memtable.h"
 #include "util/coding.h"
 #include "util/memory/arena.h"
 #include "util/random.h"
@@ -164,8 +165,8 @@ class Lissom {
   size_t memory_bytes() const { return memtable_->memory_bytes(); }
 
  private:
-  Ref<Memtable> memtable_ = Memtable::Create(KeyOrder(BytewiseComparator()), 1,
-                                             /*keep_bytes=*/0, kRep);
+  Ref<Memtable> memtable_ = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1,
+                                            /*keep_bytes=*/0, kRep);
 };
 using LissomTree = Lissom<MemtableRep::kTree>;
 using LissomSkipList = Lissom<MemtableRep::kSkipList>;

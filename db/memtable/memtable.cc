@@ -161,14 +161,6 @@ Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
                                     rep, full_bytes));
 }
 
-Ref<Memtable> Memtable::Create(const KeyOrder& order, uint64_t log_number,
-                               size_t keep_bytes, MemtableRep rep) {
-  return Create(order, log_number,
-                std::make_shared<MemtableMemory>(
-                    MemtableMemory::Sizes{.kept = keep_bytes}, nullptr),
-                rep);
-}
-
 Ref<Memtable> Memtable::Successor(uint64_t log_number) const {
   Ref<Memtable> next(new Memtable(rep_->order, log_number, rep_->memory,
                                   Arena::Start::kMapped, rep_->rep,

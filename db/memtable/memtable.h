@@ -42,11 +42,6 @@ class Memtable final : public RefCounted {
                               MemtableRep rep = MemtableRep::kTree,
                               size_t full_bytes = 0,
                               Arena::Start start = Arena::Start::kMapped);
-  // Creates a memtable that is counted alone. `keep_bytes` says how much of its
-  // memory is kept for a successor.
-  static Ref<Memtable> Create(const KeyOrder& order, uint64_t log_number,
-                              size_t keep_bytes = 0,
-                              MemtableRep rep = MemtableRep::kTree);
   // Returns an empty memtable like this one, with the same MemtableMemory.
   Ref<Memtable> Successor(uint64_t log_number) const;
 

@@ -15,6 +15,7 @@
 #include "tests/db/batch/batch_lines.h"
 #include "tests/db/batch/family_handle.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/random.h"
@@ -296,8 +297,8 @@ TEST(BatchFormat, ChangesGoToTheMemtablesOfTheirFamilies) {
       Entry(kPutTag, PutBody("a", "3")) +
       Entry(kRangeDeleteTag | kBatchHasFamily, "\x03" + PutBody("c", "d"));
   const KeyOrder order(BytewiseComparator());
-  const Ref<Memtable> usual = Memtable::Create(order, 1);
-  const Ref<Memtable> third = Memtable::Create(order, 1);
+  const Ref<Memtable> usual = NewLoneMemtable(order, 1);
+  const Ref<Memtable> third = NewLoneMemtable(order, 1);
   const auto memtable_of = [&](uint32_t family) -> Memtable* {
     if (family == 0) return usual.get();
     return family == 3 ? third.get() : nullptr;  // 4 is left out.
@@ -331,7 +332,7 @@ TEST(BatchFormat, InsertNumbersChangesAndNotNotes) {
   batch.Put("a", "2");
   batch.Merge("c", "3");
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   ASSERT_OK(InsertBatch(batch.data(), 41, *memtable));
   EXPECT_EQ(memtable->entries(), 4u);
   EXPECT_EQ(memtable->largest_sequence(), 44u);
@@ -353,7 +354,7 @@ TEST(BatchFormat, InsertNumbersRangeDeletesLikeOtherChanges) {
   batch.DeleteRange("a", "c");
   batch.Put("b", "2");
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   ASSERT_OK(InsertBatch(batch.data(), 41, *memtable));
   EXPECT_EQ(memtable->entries(), 2u);
   EXPECT_EQ(memtable->largest_sequence(), 43u);
@@ -371,7 +372,7 @@ TEST(BatchFormat, ARangeWithoutKeysHasASequenceAndNoEffect) {
                             Entry(kRangeDeleteTag, PutBody("b", "b")) +
                             Entry(kPutTag, PutBody("a", "1"));
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   ASSERT_OK(InsertBatch(bytes, 41, *memtable));
   EXPECT_TRUE(memtable->range_deletes().empty());
   EXPECT_EQ(memtable->largest_sequence(), 42u);
@@ -403,9 +404,9 @@ TEST(BatchFormat, InsertsOfSeveralThreadsTakeLittleMoreMemory) {
   }
   for (const WriteBatch& batch : {logs, large}) {
     const KeyOrder order(BytewiseComparator());
-    const Ref<Memtable> alone = Memtable::Create(order, 1);
+    const Ref<Memtable> alone = NewLoneMemtable(order, 1);
     ASSERT_OK(InsertBatch(batch.data(), 1, *alone));
-    const Ref<Memtable> shared = Memtable::Create(order, 1);
+    const Ref<Memtable> shared = NewLoneMemtable(order, 1);
     ASSERT_OK(InsertBatchShared(batch.data(), 1, *shared));
     EXPECT_LE(shared->memory_bytes(), alone->memory_bytes() * 9 / 8);
   }
@@ -461,7 +462,7 @@ TEST(BatchFormat, TheMarkerOfAnIngestionOnlyTakesSequences) {
   EXPECT_EQ(CountInBatch(marker), 2u);
   EXPECT_TRUE(absl::IsUnimplemented(WriteBatch::FromData(marker).status()));
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   EXPECT_OK(InsertBatch(marker, 1, *memtable));
   EXPECT_TRUE(memtable->empty());
 }

@@ -11,6 +11,7 @@
 #include "db/memtable/memtable_memory.h"
 #include "gtest/gtest.h"
 #include "lissom/comparator.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/search.h"
@@ -67,7 +68,7 @@ void Compare(const KeyOrder& order, MemtableRep rep, size_t families,
   std::vector<Ref<Memtable>> expected(families);
   std::vector<Ref<Memtable>> actual(families);
   for (size_t i = 0; i < families; ++i) {
-    expected[i] = Memtable::Create(order, 1, 0, MemtableRep::kSkipList);
+    expected[i] = NewLoneMemtable(order, 1, 0, MemtableRep::kSkipList);
     actual[i] = Memtable::Create(order, 1, memory, rep, 1 << 20);
   }
   for (SequenceNumber sequence = 1; sequence < 8000;) {
@@ -120,7 +121,7 @@ TEST(EntryGroups, NeedFewComparisonsIfAnOrderFollowsTheBytes) {
   constexpr uint64_t kEntries = 50'000;  // A binary search would need 14 each.
   Random random(TestSeed());
   const auto comparator = std::make_shared<SevenFirst>();
-  const Ref<Memtable> memtable = Memtable::Create(KeyOrder(comparator), 1);
+  const Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(comparator), 1);
   std::vector<std::string> keys(kEntries, std::string(12, ' '));
   EntryGroups groups;
   SequenceNumber sequence = 0;

@@ -14,6 +14,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/version/version_set_testing.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
@@ -81,7 +82,7 @@ class KeyspaceTest : public ::testing::Test {
   const std::shared_ptr<MemoryFileSystem> files_ = NewFileSystem();
   const std::unique_ptr<VersionSet> versions_ = CreateNew(files_);
   Ref<Memtable> memtable_ =
-      Memtable::Create(KeyOrder(BytewiseComparator()), /*log_number=*/1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), /*log_number=*/1);
   Keyspace keyspace_{DepsFor(DepsOn(files_).source), memtable_};
 };
 

@@ -12,6 +12,7 @@
 #include "db/memtable/memtable_memory.h"
 #include "gtest/gtest.h"
 #include "tests/db/memtable/key_shapes.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -88,7 +89,7 @@ void RunAgainstModel(std::shared_ptr<const Comparator> comparator,
   Random random(seed);
   const KeyOrder order(std::move(comparator));
   Model model(Before{&order});
-  Ref<Memtable> memtable = Memtable::Create(order, 7);
+  Ref<Memtable> memtable = NewLoneMemtable(order, 7);
   EXPECT_TRUE(memtable->empty());
   ExpectSameBothWays(*memtable, model);
   for (uint64_t i = 1; i <= entries; ++i) {
@@ -113,7 +114,7 @@ void RunAgainstModel(std::shared_ptr<const Comparator> comparator,
 
 TEST(Memtable, CountsTheDeletesOfInsertersToo) {
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   Memtable::Inserter inserter(*memtable, 0);
   inserter.Add(8, EntryKind::kDelete, "a", "");
   inserter.Add(7, EntryKind::kPut, "a", "");
@@ -152,7 +153,7 @@ TEST(Memtable, IsAMapInAnOrderWithHeadsOfItsOwn) {
 TEST(Memtable, SeveralInsertersAddAMillionVersionsOfOneKey) {
   constexpr uint64_t kThreads = 4;
   constexpr uint64_t kVersions = 1000000;
-  Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   std::vector<std::thread> threads;
   threads.reserve(kThreads);
   for (uint64_t t = 0; t < kThreads; ++t) {
@@ -186,7 +187,7 @@ TEST(Memtable, SeveralInsertersAddAMillionVersionsOfOneKey) {
 
 TEST(Memtable, FindsEachOfAMillionVersionsOfOneKey) {
   constexpr uint64_t kVersions = 1000000;
-  Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   for (uint64_t i = 1; i <= kVersions; ++i) {
     memtable->Add(2 * i, EntryKind::kPut, "k", std::to_string(i));
   }
@@ -200,7 +201,7 @@ TEST(Memtable, FindsEachOfAMillionVersionsOfOneKey) {
 }
 
 TEST(Memtable, TakesKeysOfAMebibyteAndLargeValues) {
-  Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   const std::string large(size_t{40} << 20, 'v');
   memtable->Add(1, EntryKind::kPut, "large first", large);
   for (int i = 0; i < 100; ++i) {
@@ -220,7 +221,7 @@ TEST(Memtable, TakesKeysOfAMebibyteAndLargeValues) {
 TEST(Memtable, KeepsValuesOfEachSize) {
   constexpr uint64_t kSizes = 600;
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   Random random(TestSeed());
   const std::string bytes = RandomBytes(random, 2 * kSizes, 256);
   const auto key = [&](size_t n) {
@@ -244,7 +245,7 @@ TEST(Memtable, KeepsValuesOfEachSize) {
 
 TEST(Memtable, ARangeDeleteIsATombstoneOfOlderEntries) {
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   memtable->Add(10, EntryKind::kPut, "b", "old");
   memtable->AddRangeDelete({.keys = {"a", "c"}, .sequence = 20});
   memtable->Add(30, EntryKind::kPut, "b", "new");
@@ -335,7 +336,7 @@ TEST(Memtable, MultiGetFindsARangeDeleteThoughTheFilterLacksTheKey) {
 
 TEST(Memtable, ARangeDeleteIsNoEntry) {
   const Ref<Memtable> memtable =
-      Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+      NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   memtable->AddRangeDelete({.keys = {"b", "a"}, .sequence = 4});
   memtable->AddRangeDelete({.keys = {"a", "a"}, .sequence = 5});
   EXPECT_TRUE(memtable->empty()) << "these ranges have no keys";
@@ -351,7 +352,7 @@ TEST(Memtable, ARangeDeleteIsNoEntry) {
 }
 
 TEST(Memtable, ReportsWhatItHolds) {
-  Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   EXPECT_LT(memtable->memory_bytes(), 16u << 10);
   Random random(1);
   uint64_t held = 0;
@@ -369,7 +370,7 @@ TEST(Memtable, ReportsWhatItHolds) {
 TEST(Memtable, AHotKeyAfterAnAscendingRunNeedsNoLeafForEachVersion) {
   for (int hot = 130; hot < 136; ++hot) {
     const Ref<Memtable> memtable =
-        Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+        NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
     SequenceNumber sequence = 0;
     for (int i = 100; i < 200; ++i)
       memtable->Add(++sequence, EntryKind::kPut, std::to_string(i), "");
@@ -381,7 +382,7 @@ TEST(Memtable, AHotKeyAfterAnAscendingRunNeedsNoLeafForEachVersion) {
 }
 
 TEST(Memtable, AnIteratorKeepsItAlive) {
-  Ref<Memtable> memtable = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> memtable = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   memtable->Add(1, EntryKind::kPut, "a", "1");
   auto it = memtable->NewIterator();
   memtable.reset();
@@ -400,8 +401,8 @@ const char* PlaceOfFirst(Memtable& memtable) {
 }
 
 TEST(Memtable, ASuccessorTakesUpTheMemoryOfOneThatHasGone) {
-  Ref<Memtable> first = Memtable::Create(KeyOrder(BytewiseComparator()), 1,
-                                         /*keep_bytes=*/1 << 20);
+  Ref<Memtable> first = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1,
+                                        /*keep_bytes=*/1 << 20);
   const char* place = PlaceOfFirst(*first);
   Ref<Memtable> second = first->Successor(2);
   EXPECT_EQ(second->log_number(), 2u);
@@ -416,7 +417,7 @@ TEST(Memtable, ASuccessorTakesUpTheMemoryOfOneThatHasGone) {
   EXPECT_EQ(reader->value(), "1");
   reader.reset();
   // Given back to the system, it would go to who asks next.
-  Ref<Memtable> stranger = Memtable::Create(KeyOrder(BytewiseComparator()), 1);
+  Ref<Memtable> stranger = NewLoneMemtable(KeyOrder(BytewiseComparator()), 1);
   EXPECT_NE(PlaceOfFirst(*stranger), place);
   EXPECT_EQ(PlaceOfFirst(*third->Successor(4)), place);
 }
@@ -487,7 +488,7 @@ TEST(Memtable, ReadersSeeAllThatWasAddedBeforeWhileOneWrites) {
   const uint64_t seed = TestSeed();
   SCOPED_TRACE("LISSOM_SEED=" + std::to_string(seed));
   const KeyOrder order(BytewiseComparator());
-  Ref<Memtable> memtable = Memtable::Create(order, 1);
+  Ref<Memtable> memtable = NewLoneMemtable(order, 1);
   std::atomic<uint64_t> visible{0};
   std::vector<std::thread> readers;
   readers.reserve(3);

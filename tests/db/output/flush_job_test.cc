@@ -11,6 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/output/table_world.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::flush_job_test {
@@ -26,7 +27,7 @@ class FlushJob : public ::testing::Test {
     std::sort(by_age.begin(), by_age.end(), [](const auto& a, const auto& b) {
       return a.key.trailer < b.key.trailer;
     });
-    Ref<Memtable> memtable = Memtable::Create(world_.order(), 1);
+    Ref<Memtable> memtable = NewLoneMemtable(world_.order(), 1);
     for (const TestEntry& e : by_age) {
       const SequenceNumber sequence = e.key.view().sequence();
       if (e.key.view().kind() == EntryKind::kRangeDelete) {

@@ -11,6 +11,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "tests/db/read/view_world.h"
+#include "tests/support/lone_memtable.h"
 
 namespace lissom::skipped_tombstones_test {
 namespace {
@@ -73,7 +74,7 @@ TEST_F(SkippedTombstones, AreCountedInTheTableThatHoldsThem) {
 
 // The iterator leaves such a memtable out, also when it gets entries later.
 TEST_F(SkippedTombstones, AreCountedInTheRightTableBehindAnEmptyMemtable) {
-  const Ref<Memtable> active = Memtable::Create(world_.order(), 1);
+  const Ref<Memtable> active = NewLoneMemtable(world_.order(), 1);
   const auto it = Over(
       MakeRef<const View>(std::vector<Ref<const Memtable>>{active}, version_),
       25);
@@ -92,7 +93,7 @@ TEST_F(SkippedTombstones, AreNotCountedIfTheReadPointIsOlder) {
 }
 
 TEST_F(SkippedTombstones, AreNotCountedUnderARangeDeleteThatIsIgnored) {
-  const Ref<Memtable> active = Memtable::Create(world_.order(), 1);
+  const Ref<Memtable> active = NewLoneMemtable(world_.order(), 1);
   active->AddRangeDelete({{"a", "z"}, 21});
   const auto it = Over(
       MakeRef<const View>(std::vector<Ref<const Memtable>>{active}, version_),
@@ -142,7 +143,7 @@ TEST_F(SkippedTombstones, CallForACompactionWhenItCostsLessThanReads) {
 
 TEST_F(SkippedTombstones, OfTheNewestMemtableCallForAFlush) {
   const auto view_of = [&](uint64_t log_number) {
-    const Ref<Memtable> memtable = Memtable::Create(world_.order(), log_number);
+    const Ref<Memtable> memtable = NewLoneMemtable(world_.order(), log_number);
     for (int i = 0; i < kKeys; ++i) {
       memtable->Add(40 + static_cast<SequenceNumber>(i), EntryKind::kDelete,
                     absl::StrCat("key", 1000 + i), "");

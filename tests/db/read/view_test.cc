@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
@@ -22,10 +23,9 @@ struct Numbered {
   explicit Numbered(uint64_t number) {
     auto version = testing::ParseShape("");
     alive = version;
-    view =
-        MakeRef<const View>(std::vector<Ref<const Memtable>>{Memtable::Create(
-                                version->order(), number)},
-                            version);
+    view = MakeRef<const View>(std::vector<Ref<const Memtable>>{NewLoneMemtable(
+                                   version->order(), number)},
+                               version);
   }
   Ref<const View> view;
   std::weak_ptr<const Version> alive;
@@ -44,8 +44,8 @@ std::weak_ptr<const Version> Publish(ViewHolder& holder, uint64_t number) {
 
 TEST(View, HoldsItsMemtablesAndItsVersion) {
   const auto version = testing::ParseShape("L1: 1[a-c]");
-  const Ref<const Memtable> newer = Memtable::Create(version->order(), 2);
-  const Ref<const Memtable> older = Memtable::Create(version->order(), 1);
+  const Ref<const Memtable> newer = NewLoneMemtable(version->order(), 2);
+  const Ref<const Memtable> older = NewLoneMemtable(version->order(), 1);
   const auto view = MakeRef<const View>(
       std::vector<Ref<const Memtable>>{newer, older}, version);
   ASSERT_EQ(view->memtables().size(), 2u);

@@ -19,6 +19,7 @@
 #include "lissom/options.h"
 #include "tests/db/output/table_world.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/lone_memtable.h"
 
 namespace lissom {
 
@@ -28,7 +29,7 @@ inline Ref<Memtable> MemtableOf(const KeyOrder& order,
   std::sort(changes.begin(), changes.end(), [](const auto& a, const auto& b) {
     return a.key.trailer < b.key.trailer;
   });
-  Ref<Memtable> memtable = Memtable::Create(order, /*log_number=*/1);
+  Ref<Memtable> memtable = NewLoneMemtable(order, /*log_number=*/1);
   for (const TestEntry& e : changes) {
     const SequenceNumber sequence = e.key.view().sequence();
     if (e.key.view().kind() == EntryKind::kRangeDelete) {

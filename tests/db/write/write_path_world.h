@@ -22,6 +22,7 @@
 #include "lissom/write_batch.h"
 #include "tests/db/wal/log_test_util.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/lone_memtable.h"
 #include "tests/support/manual_clock.h"
 
 namespace lissom {
@@ -143,7 +144,7 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
   void OnLatched(const absl::Status& /*cause*/) override {}
 
   Ref<Memtable> NewMemtable(uint64_t log_number) const {
-    return Memtable::Create(KeyOrder(comparator_), log_number);
+    return NewLoneMemtable(KeyOrder(comparator_), log_number);
   }
   // A log as the path is given it: its header is durable.
   std::unique_ptr<LogWriter> NewLog(uint64_t number, SequenceNumber base) {
