@@ -4,6 +4,9 @@
 #include <array>
 #include <charconv>
 
+#include "absl/strings/escaping.h"
+#include "util/strings.h"
+
 namespace lissom {
 namespace {
 
@@ -42,19 +45,7 @@ bool Lists(std::string_view list, std::string_view word) {
 // mountinfo writes a space, a tab, a newline and a backslash as \ooo.
 std::string Unescape(std::string_view text) {
   std::string result;
-  while (!text.empty()) {
-    unsigned code = 0;
-    if (text.front() == '\\' && text.size() >= 4 &&
-        std::from_chars(text.data() + 1, text.data() + 4, code, 8).ptr ==
-            text.data() + 4) {
-      result.push_back(static_cast<char>(code));
-      text.remove_prefix(4);
-    } else {
-      result.push_back(text.front());
-      text.remove_prefix(1);
-    }
-  }
-  return result;
+  return absl::CUnescape(ToAbsl(text), &result) ? result : std::string(text);
 }
 
 // Returns the group of the process: in the hierarchy of version 2, or in the

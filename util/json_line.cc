@@ -3,6 +3,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -11,11 +13,7 @@ namespace {
 constexpr uint32_t kReplacement = 0xfffd;  // Replaces bytes that are not UTF-8.
 
 void AppendUnit(std::string* to, uint32_t unit) {
-  static constexpr char kHex[] = "0123456789abcdef";
-  *to += "\\u";
-  for (int shift = 12; shift >= 0; shift -= 4) {
-    *to += kHex[unit >> shift & 15];
-  }
+  absl::StrAppend(to, "\\u", absl::Hex(unit, absl::kZeroPad4));
 }
 
 }  // namespace
@@ -56,12 +54,7 @@ JsonLine& JsonLine::Add(std::string_view name, double value) {
 JsonLine& JsonLine::Add(std::string_view name,
                         std::span<const uint64_t> values) {
   Name(name);
-  text_ += '[';
-  for (size_t i = 0; i < values.size(); ++i) {
-    if (i > 0) text_ += ',';
-    text_ += std::to_string(values[i]);
-  }
-  text_ += ']';
+  absl::StrAppend(&text_, "[", absl::StrJoin(values, ","), "]");
   return *this;
 }
 

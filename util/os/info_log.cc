@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -16,16 +17,7 @@ constexpr size_t kMaxOpeningBytes = size_t{64} << 10;
 // Like Escape, but does not escape backslashes: messages may contain escapes
 // already, and JSON in a line must stay valid.
 std::string AsOneLine(std::string_view line) {
-  std::string text;
-  const std::string_view kept = line.substr(0, kMaxLineBytes);
-  for (size_t begin = 0; begin <= kept.size();) {
-    const size_t end = std::min(kept.find('\\', begin), kept.size());
-    text += Escape(kept.substr(begin, end - begin), kMaxLineBytes);
-    if (end < kept.size()) text += '\\';
-    begin = end + 1;
-  }
-  if (kept.size() < line.size()) text += "...";
-  return text;
+  return absl::StrReplaceAll(Escape(line, kMaxLineBytes), {{"\\x5c", "\\"}});
 }
 
 std::string LogLineOf(absl::Time time, LogLevel level,
