@@ -3,7 +3,6 @@
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
-#include "util/hash128.h"
 #include "util/hash_avx2.h"
 
 namespace lissom {

@@ -28,14 +28,6 @@ uint64_t MachineMemory() {
   return static_cast<uint64_t>(pages) * static_cast<uint64_t>(page_size);
 }
 
-uint64_t SoftLimit(decltype(RLIMIT_AS) resource) {
-  rlimit limit{};
-  if (getrlimit(resource, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) {
-    return kNoLimit;
-  }
-  return limit.rlim_cur;
-}
-
 // Returns the limit that the file contains. "max" means that there is no limit,
 // and so does everything that is not a number.
 uint64_t LimitIn(FileSystem& files, const std::string& path,
@@ -62,12 +54,12 @@ uint64_t ControlGroupMemoryLimit(FileSystem& machine_files) {
 }
 
 uint64_t MappingLimit() {
-  return std::min(SoftLimit(RLIMIT_AS), SoftLimit(RLIMIT_DATA));
+  return std::min(sys::SoftLimit(RLIMIT_AS), sys::SoftLimit(RLIMIT_DATA));
 }
 
 void LimitMallocArenas() {
   const uint64_t arenas =
-      std::max<uint64_t>(1, SoftLimit(RLIMIT_AS) / 4 / kMallocArenaBytes);
+      std::max<uint64_t>(1, sys::SoftLimit(RLIMIT_AS) / 4 / kMallocArenaBytes);
   // By default, glibc allows eight arenas for each CPU.
   if (std::cmp_greater_equal(arenas, 8 * sys::ProcessorCount())) return;
   // NOLINTBEGIN(concurrency-mt-unsafe): the library never changes the

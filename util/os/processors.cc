@@ -12,8 +12,6 @@
 
 namespace lissom {
 
-int UsableProcessors() { return sys::ProcessorCount(); }
-
 int ProcessorsWithinQuota(FileSystem& machine_files, int processors) {
   auto count = static_cast<uint64_t>(processors);
   for (const ControlGroup& group : ControlGroupsOf(machine_files, "cpu")) {
@@ -38,7 +36,7 @@ int ProcessorsForJobs() {
   static constinit std::atomic<int> known{0};
   int count = known.load(std::memory_order_relaxed);
   if (count != 0) return count;
-  count = UsableProcessors();
+  count = sys::ProcessorCount();
   // Fewer than these get no fewer threads, so the quota need not be read.
   constexpr int kFewProcessors = 4;
   if (count > kFewProcessors) {

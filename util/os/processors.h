@@ -8,10 +8,6 @@
 
 namespace lissom {
 
-// Those of its affinity mask, which also has the limits of a cpuset. At
-// least 1.
-int UsableProcessors();
-
 // Returns `processors`, or fewer if a control group of the process gives it the
 // time of fewer. A part of a processor counts as one.
 int ProcessorsWithinQuota(FileSystem& machine_files, int processors);

@@ -9,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
+#include "util/os/system/process.h"
 
 namespace lissom::processors_test {
 namespace {
@@ -17,12 +18,12 @@ namespace {
 TEST(Processors, AreThoseThatTheProcessMayRunOn) {
   cpu_set_t all;
   ASSERT_EQ(sched_getaffinity(0, sizeof all, &all), 0);
-  EXPECT_EQ(UsableProcessors(), CPU_COUNT(&all));
+  EXPECT_EQ(sys::ProcessorCount(), CPU_COUNT(&all));
   cpu_set_t one;
   CPU_ZERO(&one);
   CPU_SET(sched_getcpu(), &one);
   ASSERT_EQ(sched_setaffinity(0, sizeof one, &one), 0);
-  EXPECT_EQ(UsableProcessors(), 1);
+  EXPECT_EQ(sys::ProcessorCount(), 1);
   EXPECT_EQ(sched_setaffinity(0, sizeof all, &all), 0);
 }
 #endif

@@ -42,8 +42,15 @@ inline void SetMaxMallocArenas([[maybe_unused]] int arenas) {
 
 // False: the kernel gives no random bytes. Requires: size <= 256.
 inline bool GetRandomBytes(void* to, size_t size);
-// How many processors the process may use. At least 1.
+// How many processors the process may use: those of its affinity mask, which
+// also has the limits of a cpuset. At least 1.
 inline int ProcessorCount();
+// The current soft limit of a resource such as RLIMIT_AS. UINT64_MAX: none.
+inline uint64_t SoftLimit(decltype(RLIMIT_AS) resource) {
+  rlimit limit{};
+  if (::getrlimit(resource, &limit) != 0) return UINT64_MAX;
+  return limit.rlim_cur == RLIM_INFINITY ? UINT64_MAX : limit.rlim_cur;
+}
 // A limit on a process's descriptors that holds whatever RLIMIT_NOFILE says.
 inline uint64_t MaxDescriptors();
 

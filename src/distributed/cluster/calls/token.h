@@ -16,7 +16,7 @@
 
 #include "src/distributed/cluster/record/ballot.h"
 #include "src/distributed/cluster/record/key_state.h"
-#include "util/hash128.h"
+#include "util/hash.h"
 
 namespace lissom::cluster {
 
