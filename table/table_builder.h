@@ -112,25 +112,20 @@ class TableBuilder {
                            std::string_view value) = 0;
 
   // Can it take this value of another table as it is? Ask once for each.
-  virtual bool TakesCompressed(const CompressedValue& /*value*/) {
-    return false;
-  }
+  virtual bool TakesCompressed(const CompressedValue& value) = 0;
   // Like Add, for a put whose value comes from a verified block.
   // Requires: TakesCompressed.
-  virtual absl::Status AddCompressed(const InternalKeyView& /*key*/,
-                                     const CompressedValue& /*value*/) {
-    return absl::InternalError(
-        "this builder does not accept compressed values");
-  }
+  virtual absl::Status AddCompressed(const InternalKeyView& key,
+                                     const CompressedValue& value) = 0;
 
   // Adds range deletes to the table. Call it at most once, before Finish.
   virtual void SetRangeDeletes(RangeDeletes range_deletes) = 0;
   // Names the files of its blob references. Call it before Finish.
-  virtual void SetBlobFiles(std::span<const BlobUse> /*uses*/) {}
+  virtual void SetBlobFiles(std::span<const BlobUse> uses) = 0;
   // Sets TableProperties::has_write_times. Call it before Finish.
-  virtual void SetHasWriteTimes() {}
+  virtual void SetHasWriteTimes() = 0;
   // Sets TableProperties::step. Call it before Finish.
-  virtual void SetStepNotes(const StepNotes& /*notes*/) {}
+  virtual void SetStepNotes(const StepNotes& notes) = 0;
 
   // Writes the rest, syncs and closes the file. The caller must sync the
   // directory. `largest_limit` is the limit for the largest end (table_ends.h).

@@ -13,16 +13,6 @@
 #include "util/threads/epoch.h"
 
 namespace lissom {
-namespace {
-
-// Returns the same order, without a share in the comparator. A block may stay
-// in a shared cache after its database is gone, and must not keep an object of
-// the user alive. It compares keys only for readers of its table.
-KeyOrder WithoutOwnership(const KeyOrder& order) {
-  return KeyOrder({std::shared_ptr<void>(), &order.comparator()});
-}
-
-}  // namespace
 
 bool TableRangeDeletes::FitIntoTail(const RangeDeletes& set) {
   constexpr size_t kMaxBytes = size_t{16} << 10;
@@ -138,7 +128,10 @@ absl::StatusOr<RangeDeletes> TableRangeDeletes::Read(
       fetcher_.Read(handle.offset, bytes.size(), options.io, bytes.data()));
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(fetcher_.OpenBlock(handle, bytes, &content));
-  RangeDeletes set(WithoutOwnership(fetcher_.order()),
+  // A block may stay in a shared cache after its database is gone, and must not
+  // keep the user's comparator alive. It compares keys only for readers of its
+  // table.
+  RangeDeletes set(fetcher_.order().Borrowed(),
                    options.fill_cache ? &fetcher_.memory() : nullptr);
   if (Flaw flaw = set.DecodeEdges(content, fetcher_.sequence_shift())) {
     return fetcher_.Error(handle.offset, flaw);

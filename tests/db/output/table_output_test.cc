@@ -28,7 +28,16 @@ using ::testing::IsEmpty;
 // A builder whose file is as large as its keys and values.
 class FakeBuilder final : public TableBuilder {
  public:
+  bool TakesCompressed(const CompressedValue&) override { return false; }
+  absl::Status AddCompressed(const InternalKeyView&,
+                             const CompressedValue&) override {
+    return absl::InternalError(
+        "this builder does not accept compressed values");
+  }
   void SetRangeDeletes(RangeDeletes) override {}
+  void SetBlobFiles(std::span<const BlobUse>) override {}
+  void SetHasWriteTimes() override {}
+  void SetStepNotes(const StepNotes&) override {}
   FakeBuilder(TableBuilderOptions options, std::unique_ptr<WritableFile> file)
       : options_(std::move(options)), file_(std::move(file)) {}
 
