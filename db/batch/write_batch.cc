@@ -43,13 +43,31 @@ void SetCount(std::string* rep, uint32_t count) {
   EncodeFixed32(rep->data() + 1, count);
 }
 
-absl::Status HandleExpiring(const BatchEntry& entry,
-                            WriteBatch::Handler* handler) {
-  const std::string_view value = WithoutExpiry(entry.value);
-  const absl::Time time = FromExpiryTime(ExpiryOf(entry.value));
-  return entry.family == 0
-             ? handler->PutWithExpiry(entry.key, value, time)
-             : handler->PutWithExpiryCF(entry.family, entry.key, value, time);
+// Calls the function of `handler` for this entry.
+absl::Status HandleEntry(const BatchEntry& entry,
+                         WriteBatch::Handler& handler) {
+  const auto& [kind, key, value, family] = entry;
+  switch (kind) {
+    case EntryKind::kPut:
+      return family == 0 ? handler.Put(key, value)
+                         : handler.PutCF(family, key, value);
+    case EntryKind::kDelete:
+      return family == 0 ? handler.Delete(key) : handler.DeleteCF(family, key);
+    case EntryKind::kRangeDelete:
+      return family == 0 ? handler.DeleteRange(key, value)
+                         : handler.DeleteRangeCF(family, key, value);
+    case EntryKind::kMerge:
+      return family == 0 ? handler.Merge(key, value)
+                         : handler.MergeCF(family, key, value);
+    case EntryKind::kPutWithExpiry: {
+      const std::string_view plain = WithoutExpiry(value);
+      const absl::Time time = FromExpiryTime(ExpiryOf(value));
+      return family == 0 ? handler.PutWithExpiry(key, plain, time)
+                         : handler.PutWithExpiryCF(family, key, plain, time);
+    }
+    default:
+      return handler.LogData(value);
+  }
 }
 
 }  // namespace
@@ -342,36 +360,7 @@ absl::Status WriteBatch::Iterate(Handler* handler) const {
     while (true) {
       LISSOM_ASSIGN_OR_RETURN(const bool more, reader.Next(&entry));
       if (!more) return absl::OkStatus();
-      switch (entry.kind) {
-        case EntryKind::kPut:
-          LISSOM_RETURN_IF_ERROR(
-              entry.family == 0
-                  ? handler->Put(entry.key, entry.value)
-                  : handler->PutCF(entry.family, entry.key, entry.value));
-          break;
-        case EntryKind::kDelete:
-          LISSOM_RETURN_IF_ERROR(
-              entry.family == 0 ? handler->Delete(entry.key)
-                                : handler->DeleteCF(entry.family, entry.key));
-          break;
-        case EntryKind::kRangeDelete:
-          LISSOM_RETURN_IF_ERROR(
-              entry.family == 0 ? handler->DeleteRange(entry.key, entry.value)
-                                : handler->DeleteRangeCF(
-                                      entry.family, entry.key, entry.value));
-          break;
-        case EntryKind::kMerge:
-          LISSOM_RETURN_IF_ERROR(
-              entry.family == 0
-                  ? handler->Merge(entry.key, entry.value)
-                  : handler->MergeCF(entry.family, entry.key, entry.value));
-          break;
-        case EntryKind::kPutWithExpiry:
-          LISSOM_RETURN_IF_ERROR(HandleExpiring(entry, handler));
-          break;
-        default:
-          LISSOM_RETURN_IF_ERROR(handler->LogData(entry.value));
-      }
+      LISSOM_RETURN_IF_ERROR(HandleEntry(entry, *handler));
     }
   });
 }
