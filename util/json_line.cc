@@ -1,8 +1,5 @@
 #include "util/json_line.h"
 
-#include <charconv>
-#include <cmath>
-
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "util/strings.h"
@@ -35,20 +32,6 @@ void AppendJsonString(std::string* to, std::string_view bytes) {
     }
   }
   *to += '"';
-}
-
-JsonLine& JsonLine::Add(std::string_view name, double value) {
-  Name(name);
-  if (!std::isfinite(value)) {
-    text_ += "null";
-    return *this;
-  }
-  // The shortest digits that give the same number when read. 24 are enough.
-  char digits[32];
-  const auto [end, error] =
-      std::to_chars(digits, digits + sizeof(digits), value);
-  text_.append(digits, end);
-  return *this;
 }
 
 JsonLine& JsonLine::Add(std::string_view name,

@@ -5,10 +5,9 @@
 //   std::move(line).Finish()  // {"event":"flush_completed","job":7,...}
 //
 // Strings may contain any bytes. Other characters than printable ASCII are
-// written as \u escapes, and a byte that is not UTF-8 becomes U+FFFD. JSON has
-// no infinite numbers and no NaN: they become null. The members are in the
-// order of the calls of Add. The caller must not use a name twice.
-// Thread-compatible.
+// written as \u escapes, and a byte that is not UTF-8 becomes U+FFFD. The
+// members are in the order of the calls of Add. The caller must not use a name
+// twice. Thread-compatible.
 #ifndef LISSOM_UTIL_JSON_LINE_H_
 #define LISSOM_UTIL_JSON_LINE_H_
 
@@ -44,7 +43,6 @@ class JsonLine {
     }
     return *this;
   }
-  JsonLine& Add(std::string_view name, double value);
   JsonLine& Add(std::string_view name, std::span<const uint64_t> values);
 
   std::string Finish() && { return std::move(text_) + '}'; }

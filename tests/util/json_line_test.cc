@@ -1,9 +1,7 @@
 // One line of JSON, whatever the bytes.
 #include "util/json_line.h"
 
-#include <cmath>
 #include <cstdint>
-#include <limits>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,12 +27,11 @@ TEST(JsonLine, IsAnObjectInTheOrderOfItsMembers) {
       .Add("level", -1)
       .Add("ok", true)
       .Add("move", false)
-      .Add("score", 1.5)
       .Add("tables", tables);
   EXPECT_EQ(std::move(line).Finish(),
             R"({"event":"flush_completed","job":7,)"
             R"("bytes":18446744073709551615,"level":-1,"ok":true,)"
-            R"("move":false,"score":1.5,"tables":[7,8,9]})");
+            R"("move":false,"tables":[7,8,9]})");
 }
 
 TEST(JsonLine, MayBeEmptyAndSoMayItsParts) {
@@ -42,18 +39,6 @@ TEST(JsonLine, MayBeEmptyAndSoMayItsParts) {
   JsonLine line;
   line.Add("", "").Add("list", std::span<const uint64_t>());
   EXPECT_EQ(std::move(line).Finish(), R"({"":"","list":[]})");
-}
-
-TEST(JsonLine, NumbersWithoutAWordAreNull) {
-  JsonLine line;
-  line.Add("a", std::numeric_limits<double>::infinity())
-      .Add("b", -std::numeric_limits<double>::infinity())
-      .Add("c", std::nan(""))
-      .Add("d", 1e300)
-      .Add("e", -0.1)
-      .Add("f", std::numeric_limits<double>::denorm_min());
-  EXPECT_EQ(std::move(line).Finish(),
-            R"({"a":null,"b":null,"c":null,"d":1e+300,"e":-0.1,"f":5e-324})");
 }
 
 TEST(JsonLine, EscapesNamesToo) {
