@@ -1,7 +1,6 @@
 #include "table/table_range_deletes.h"
 
 #include <algorithm>
-#include <memory>
 
 #include "table/block/table_in_cache.h"
 #include "table/block_fetcher.h"

@@ -1,7 +1,6 @@
 #include "db/open/beside_writer.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/filename.h"

@@ -1,7 +1,5 @@
 #include "db/output/operand_writer.h"
 
-#include <utility>
-
 #include "absl/status/statusor.h"
 #include "db/history/visibility.h"
 #include "db/output/value_rules.h"

@@ -1,7 +1,6 @@
 #include "db/read/keys_by_family.h"
 
 #include <algorithm>
-#include <functional>
 #include <numeric>
 #include <utility>
 #include <vector>

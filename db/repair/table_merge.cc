@@ -1,7 +1,6 @@
 #include "db/repair/table_merge.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <set>
 #include <string>

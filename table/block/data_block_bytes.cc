@@ -1,7 +1,5 @@
 #include "table/block/data_block_bytes.h"
 
-#include <algorithm>
-
 #include "util/search.h"
 
 namespace lissom {

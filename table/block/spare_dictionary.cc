@@ -1,6 +1,5 @@
 #include "table/block/spare_dictionary.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <new>
 

@@ -1,7 +1,6 @@
 #include "table/frames/frame_encoder.h"
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <utility>
 

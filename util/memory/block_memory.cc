@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "util/check.h"
 #include "util/memory/chunk_pool.h"
 #include "util/memory/mapping.h"
 #include "util/os/system/process.h"

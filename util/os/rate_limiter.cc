@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <utility>
 
 #include "util/threads/fork.h"
 #include "util/threads/mutex.h"
