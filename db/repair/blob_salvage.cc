@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "db/data_files/blob_set.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
@@ -38,10 +39,10 @@ absl::StatusOr<BlobSource> BlobSalvage::Open(const BlobFileInfo& info) {
     file_.reset();
     path_ = std::move(path);
     LISSOM_ASSIGN_OR_RETURN(file_,
-                            job_.files().OpenForRead(path_, kRepairReads.io));
+                            job_.files().OpenForRead(path_, kWholeTable.io));
   }
   return BlobSource{
-      .file = *file_, .path = path_, .info = info, .io = kRepairReads.io};
+      .file = *file_, .path = path_, .info = info, .io = kWholeTable.io};
 }
 
 absl::Status BlobSalvage::Rescue(const TableMetadata& table,

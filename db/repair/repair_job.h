@@ -24,12 +24,6 @@
 
 namespace lissom {
 
-inline constexpr TableReadOptions kRepairReads = {
-    .fill_cache = false,
-    .readahead_bytes = size_t{256} << 10,
-    .io = {.kind = IoContext::Kind::kTable,
-           .priority = IoContext::Priority::kCompaction}};
-
 // A table whose content the repaired database gets.
 struct SavedTable {
   enum class From : uint8_t {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "db/data_files/blob_set.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/version/level_iterator.h"
 #include "table/merging_iterator.h"
@@ -41,10 +42,10 @@ struct SortedRun {
     for (; table < files.size(); ++table, block = 0) {
       if (files[table]->meta().range_deletes == 0) continue;
       LISSOM_ASSIGN_OR_RETURN(const TablePin pin,
-                              files[table]->Pin(kRepairReads));
+                              files[table]->Pin(kWholeTable));
       if (block == pin->range_deletes().blocks()) continue;
-      LISSOM_ASSIGN_OR_RETURN(
-          ranges, pin->range_deletes().Fetch(block++, kRepairReads));
+      LISSOM_ASSIGN_OR_RETURN(ranges,
+                              pin->range_deletes().Fetch(block++, kWholeTable));
       return &ranges->set;
     }
     return nullptr;
@@ -69,7 +70,7 @@ class SavedTableMerger {
     std::vector<std::unique_ptr<InternalIterator>> entries;
     std::vector<RangeDeleteStream::Source> ranges;
     for (SortedRun& run : runs_) {
-      entries.push_back(NewLevelIterator(order_, run.files, kRepairReads));
+      entries.push_back(NewLevelIterator(order_, run.files, kWholeTable));
       ranges.emplace_back([&run] { return run.NextRangeDeletes(); });
     }
     RangeDeleteStream range_deletes(order_, std::move(ranges), {});
@@ -270,7 +271,7 @@ absl::Status MergeInto(RepairJob& job, const std::vector<SavedTable>& tables,
     if (!table.is_new) continue;
     LISSOM_RETURN_IF_ERROR(job.files().RemoveFile(
         TableFileName(job.SourceOf(table)->directory, table.meta.number),
-        kRepairReads.io));
+        kWholeTable.io));
   }
   return absl::OkStatus();
 }

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "db/data_files/blob_set.h"
+#include "db/data_files/table_check.h"
 #include "db/filename.h"
 #include "db/output/flush_job.h"
 #include "table/block/data_block_cursor.h"
@@ -37,7 +38,7 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
       std::min(limit - offset - kBlockTrailerSize, kMaxBlockSize);
   char header[kHeaderBytes];
   LISSOM_RETURN_IF_ERROR(
-      file.Read(offset, sizeof header, kRepairReads.io, header));
+      file.Read(offset, sizeof header, kWholeTable.io, header));
   uint64_t stored = 0;
   uint64_t raw = 0;
   if (DecodeFixed32(header) == ZSTD_MAGICNUMBER) {
@@ -48,14 +49,14 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
         offset == 0 ? ZSTD_compressBound(raw) + kMaxSpareDictionaryBytes : raw;
     std::string frame(std::min(max_stored, room), '\0');
     LISSOM_RETURN_IF_ERROR(
-        file.Read(offset, frame.size(), kRepairReads.io, frame.data()));
+        file.Read(offset, frame.size(), kWholeTable.io, frame.data()));
     stored = ZSTD_findFrameCompressedSize(frame.data(), frame.size());
   } else if (const auto size = FramedBlock::SizeAt({header, sizeof header})) {
     stored = *size;
     if (stored > room) return none;
     std::string bytes(stored + kBlockTrailerSize, '\0');
     LISSOM_RETURN_IF_ERROR(
-        file.Read(offset, bytes.size(), kRepairReads.io, bytes.data()));
+        file.Read(offset, bytes.size(), kWholeTable.io, bytes.data()));
     FramedBlock block;
     if (block.Parse({bytes.data(), stored})) return none;
     raw = block.RawSize();
@@ -69,7 +70,7 @@ absl::StatusOr<BlockHandle> GuessBlockAt(const BlockFetcher& file,
     if (last_at + offset_bytes > room) return none;
     char last[4] = {};
     LISSOM_RETURN_IF_ERROR(
-        file.Read(offset + last_at, offset_bytes, kRepairReads.io, last));
+        file.Read(offset + last_at, offset_bytes, kWholeTable.io, last));
     stored = raw = last_at + offset_bytes +
                    entries * static_cast<uint8_t>(header[1]) +
                    DecodeFixed32(header + 16) + DecodeFixed32(last);
@@ -93,7 +94,7 @@ class TableSalvager {
 
   absl::StatusOr<std::vector<TableMetadata>> Run() {
     absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenTableReader(
-        source_, table_, source_.cache, /*cache_key=*/0, kRepairReads.io);
+        source_, table_, source_.cache, /*cache_key=*/0, kWholeTable.io);
     if (!absl::IsDataLoss(reader.status())) {
       LISSOM_RETURN_IF_ERROR(reader.status());
     }
@@ -142,7 +143,7 @@ class TableSalvager {
     while (next_ranges_ < all.blocks()) {
       const size_t i = next_ranges_++;
       absl::StatusOr<Ref<const RangeDeleteBlock>> block =
-          all.Fetch(i, kRepairReads);
+          all.Fetch(i, kWholeTable);
       if (block.ok()) {
         ranges_ = *std::move(block);
         return &ranges_->set;
@@ -167,7 +168,7 @@ class TableSalvager {
     };
     for (uint32_t p = 0; p < index.top->count(); ++p) {
       Ref<const IndexBlock> partition;
-      absl::Status status = index.Partition(p, kRepairReads, &partition);
+      absl::Status status = index.Partition(p, kWholeTable, &partition);
       if (absl::IsDataLoss(status)) continue;
       LISSOM_RETURN_IF_ERROR(status);
       LISSOM_RETURN_IF_ERROR(SaveUnindexed(
@@ -183,7 +184,7 @@ class TableSalvager {
   absl::Status SaveWithoutTail(const absl::Status& damage) {
     const std::string path = TableFileName(source_.directory, table_.number);
     absl::StatusOr<std::unique_ptr<RandomAccessFile>> file =
-        source_.file_system->OpenForRead(path, kRepairReads.io);
+        source_.file_system->OpenForRead(path, kWholeTable.io);
     if (absl::IsDataLoss(file.status())) return NoteLoss(file.status());
     LISSOM_RETURN_IF_ERROR(file.status());
     if (table_.range_deletes > 0) {
@@ -208,13 +209,13 @@ class TableSalvager {
     char header[FrameDictionary::kHeaderBytes];
     if (file.file_size() < next_ + sizeof header) return absl::OkStatus();
     LISSOM_RETURN_IF_ERROR(
-        file.Read(next_, sizeof header, kRepairReads.io, header));
+        file.Read(next_, sizeof header, kWholeTable.io, header));
     const std::optional<uint32_t> size = FrameDictionary::SizeAt(header);
     if (!size.has_value()) {
       if (next_ != 0) return absl::OkStatus();
       LISSOM_ASSIGN_OR_RETURN(
           const std::optional<std::string> for_zstd,
-          file.ReadSpareZstdDictionary(file.file_size(), kRepairReads.io));
+          file.ReadSpareZstdDictionary(file.file_size(), kWholeTable.io));
       return for_zstd.has_value() ? file.SetZstdDictionary(*for_zstd, 0)
                                   : absl::OkStatus();
     }
@@ -224,7 +225,7 @@ class TableSalvager {
         const std::string bytes,
         file.ReadBlock(
             {.offset = offset, .stored_size = *size, .raw_size = *size},
-            kRepairReads.io));
+            kWholeTable.io));
     const auto dictionary = FrameDictionary::Decode(bytes);
     // The first one may be for frames or for packed values.
     if (offset == 0 && dictionary.has_value()) file.SetDictionary(*dictionary);
@@ -255,10 +256,10 @@ class TableSalvager {
     BlockLoad load;
     LISSOM_RETURN_IF_ERROR(file.BeginData(handle, &load));
     BlockLoad* const loads[] = {&load};
-    file.ReadBatch(loads, kRepairReads.io);
+    file.ReadBatch(loads, kWholeTable.io);
     Ref<const DataBlock> block;
     const absl::Status read = load.status.ok()
-                                  ? file.FinishData(kRepairReads, load, &block)
+                                  ? file.FinishData(kWholeTable, load, &block)
                                   : load.status;
     if (!read.ok()) return NoteLoss(read);
     DataBlockCursor cursor(source_.order);
@@ -370,8 +371,8 @@ absl::Status CheckSavedTable(const RepairJob& job, const SavedTable& table) {
   const TableSource& source = *job.SourceOf(table);
   LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<TableReader> reader,
                           OpenTableReader(source, table.meta, source.cache,
-                                          /*cache_key=*/0, kRepairReads.io));
-  return reader->Verify(kRepairReads, [] { return absl::OkStatus(); });
+                                          /*cache_key=*/0, kWholeTable.io));
+  return reader->Verify(kWholeTable, [] { return absl::OkStatus(); });
 }
 
 absl::StatusOr<std::vector<TableMetadata>> SalvageTable(

@@ -152,11 +152,11 @@ absl::Status TableSurvey::FindCompactedKeys(SavedTable& table) {
   const uint64_t left = partial_.at(meta.number).entries;
   const TableSource& source = *job_.SourceOf(table);
   const absl::StatusOr<std::unique_ptr<TableReader>> reader = OpenTableReader(
-      source, meta, source.cache, /*cache_key=*/0, kRepairReads.io);
+      source, meta, source.cache, /*cache_key=*/0, kWholeTable.io);
   absl::Status status = reader.status();
   if (status.ok()) {
     const std::unique_ptr<InternalIterator> it =
-        (*reader)->NewIterator({.fill_cache = false, .io = kRepairReads.io});
+        (*reader)->NewIterator({.fill_cache = false, .io = kWholeTable.io});
     it->SeekToLast();
     for (uint64_t n = 0; n < left && it->Valid(); ++n) it->Prev();
     if (it->Valid()) {
