@@ -265,12 +265,11 @@ absl::Status DB::Write(const WriteOptions& options, const WriteBatch& batch) {
 }
 
 absl::Status DB::WriteAndClear(const WriteOptions& options, WriteBatch& batch) {
-  absl::Status status = Forward(*impl_, [&] {
-    return batch.ByteSize() < kMinBytesToRelease ||
-                   impl_->submitter() == nullptr
-               ? impl_->Write(options, batch)
-               : impl_->submitter()->WriteAndRelease(options, batch);
-  });
+  absl::Status status =
+      batch.ByteSize() < kMinBytesToRelease
+          ? Write(options, batch)
+          : bindings::Write(*this, options, batch, /*may_release=*/true,
+                            /*first=*/nullptr);
   batch.Clear();
   return status;
 }

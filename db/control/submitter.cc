@@ -110,15 +110,6 @@ absl::Status Submitter::Write(const WriteOptions& options,
   return Submit(options, batch, request, nullptr);
 }
 
-absl::Status Submitter::WriteAndRelease(const WriteOptions& options,
-                                        WriteBatch& batch) {
-  const bool has_timeout = options.timeout != absl::InfiniteDuration();
-  return Commit(
-      options, batch,
-      {.lock_timeout = has_timeout ? options.timeout : kDefaultLockWait,
-       .releases_batch = true});
-}
-
 // Zero if there is no such family; CheckFamilies refuses its changes.
 absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
   const EpochGuard guard;

@@ -54,8 +54,6 @@ class Submitter {
 
   // As in DbCore.
   absl::Status Write(const WriteOptions& options, const WriteBatch& batch);
-  // The same, but the batch must be cleared afterwards.
-  absl::Status WriteAndRelease(const WriteOptions& options, WriteBatch& batch);
   absl::Status PutLarge(const WriteOptions& options, const ColumnFamily& family,
                         std::string_view key, std::string_view value);
 
