@@ -16,10 +16,6 @@
 namespace lissom {
 namespace {
 
-uint64_t BytesWithTrailer(const BlockHandle& handle) {
-  return handle.stored_size + kBlockTrailerSize;
-}
-
 // Returns what the builder of the table has returned.
 absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
                                        const EntryCounts& counts) {
@@ -28,12 +24,11 @@ absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
                           ranges.FetchAll(kWholeTable));
   uint64_t range_bytes = 0;
   for (const BlockHandle& block : ranges.handles()) {
-    range_bytes += BytesWithTrailer(block);
+    range_bytes += EndOfBlock(block) - block.offset;
   }
   const IndexBlock& top = *table.index().top;
   const BlockHandle last = top.handle(top.count() - 1);
-  const uint64_t tail_at =
-      last.offset + (top.count() == 1 ? 0 : BytesWithTrailer(last));
+  const uint64_t tail_at = top.count() == 1 ? last.offset : EndOfBlock(last);
   const TableProperties& properties = table.properties();
   return TableSummary{
       .file_size = size,
