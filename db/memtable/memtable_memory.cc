@@ -72,6 +72,11 @@ void MemtableMemory::SetActive(Member& member, size_t bytes) {
   active_bytes_ += bytes - std::exchange(member.active_bytes_, bytes);
 }
 
+size_t MemtableMemory::active_bytes() const {
+  MutexLock lock(mu_);
+  return active_bytes_;
+}
+
 bool MemtableMemory::Grown(Member& member, size_t bytes) {
   MutexLock lock(mu_);
   if (member.active_bytes_ < kMinBytesToFlush) member.since_ = written_;

@@ -95,6 +95,7 @@ class MemtableMemory {
   // bytes.
   void Count(size_t before, size_t now);
   size_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
+  size_t active_bytes() const;
   size_t lent_bytes() const { return lent_.load(std::memory_order_relaxed); }
 
   const std::shared_ptr<ChunkPool>& chunks() const { return chunks_; }
