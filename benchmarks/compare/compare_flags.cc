@@ -115,6 +115,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Text("dir", "a directory", "for the databases; default: $TMPDIR or /tmp",
            &flags.dir),
       Text("json", "a file", "writes all samples", &flags.json),
+      Text("summary", "a file", "writes the medians and ratios as JSON",
+           &flags.summary),
       Text("html", "a file", "writes the page", &flags.html),
       Text("svg", "a file", "writes the headline's picture", &flags.svg),
       Text("markdown", "a file", "writes the tables for the manual",
@@ -226,8 +228,8 @@ absl::Status CheckTogether(const CompareFlags& flags,
     std::vector<std::string> others = of_a_comparison;
     std::erase(others, "--read_keys");  // It is of a size, too.
     others.insert(others.end(),
-                  {"--render", "--json", "--html", "--svg", "--markdown",
-                   "--latency_svg", "--growth_svg"});
+                  {"--render", "--json", "--summary", "--html", "--svg",
+                   "--markdown", "--latency_svg", "--growth_svg"});
     const std::string other = FirstOf(others, arguments);
     if (!other.empty()) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -245,9 +247,9 @@ absl::Status CheckTogether(const CompareFlags& flags,
       return absl::InvalidArgumentError(
           absl::StrCat("--render draws what was measured, without ", other));
     }
-    if (FirstOf(
-            {"--html", "--svg", "--markdown", "--latency_svg", "--growth_svg"},
-            arguments)
+    if (FirstOf({"--summary", "--html", "--svg", "--markdown", "--latency_svg",
+                 "--growth_svg"},
+                arguments)
             .empty()) {
       return absl::InvalidArgumentError(
           "--render wants --html=FILE, --svg=FILE or --markdown=FILE");

@@ -16,6 +16,7 @@ struct CompareFlags {
   Mode mode = Mode::kStandard;
   std::string dir;   // Empty: where temporary files go.
   std::string json;  // Outputs; empty: none.
+  std::string summary;
   std::string html;
   std::string svg;
   std::string markdown;

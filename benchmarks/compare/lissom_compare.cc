@@ -22,12 +22,13 @@
 #include "benchmarks/compare/child.h"
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/compare_flags.h"
+#include "benchmarks/compare/draw.h"
 #include "benchmarks/compare/host.h"
 #include "benchmarks/compare/interrupt.h"
 #include "benchmarks/compare/merge.h"
-#include "benchmarks/compare/page.h"
 #include "benchmarks/compare/result.h"
 #include "benchmarks/compare/summary.h"
+#include "benchmarks/compare/terminal_report.h"
 #include "util/status_macros.h"
 
 namespace lissom::bench {
@@ -90,31 +91,30 @@ absl::StatusOr<std::string> ReadFile(const std::string& path) {
   return text.str();
 }
 
-// Does nothing without a path. An empty picture means that its part is missing.
-absl::Status WritePicture(const std::string& path, const std::string& picture,
-                          const char* part) {
+// Does nothing without a path. `part` is what the output cannot do without.
+absl::Status WriteDrawn(const std::string& path, const Result& result,
+                        const char* output, const char* part = "") {
   if (path.empty()) return absl::OkStatus();
-  if (!picture.empty()) return WriteFile(path, picture);
+  LISSOM_ASSIGN_OR_RETURN(const std::string text, Draw(result, output));
+  if (!text.empty()) return WriteFile(path, text);
   return absl::FailedPreconditionError(
       absl::StrCat(path, " needs the part ", part, ", which was not measured"));
 }
 
+// The samples are written first, so that they survive a failure to draw them.
 absl::Status WriteOutputs(const CompareFlags& flags, const Result& result) {
   if (!flags.json.empty()) {
     LISSOM_RETURN_IF_ERROR(WriteFile(flags.json, ToJson(result)));
   }
-  if (!flags.html.empty()) {
-    LISSOM_RETURN_IF_ERROR(WriteFile(flags.html, ToHtml(result)));
+  if (!flags.summary.empty()) {
+    LISSOM_RETURN_IF_ERROR(WriteFile(flags.summary, ToSummaryJson(result)));
   }
-  if (!flags.svg.empty()) {
-    LISSOM_RETURN_IF_ERROR(WriteFile(flags.svg, ToHeadlineSvg(result)));
-  }
-  if (!flags.markdown.empty()) {
-    LISSOM_RETURN_IF_ERROR(WriteFile(flags.markdown, ToMarkdown(result)));
-  }
+  LISSOM_RETURN_IF_ERROR(WriteDrawn(flags.html, result, "html"));
+  LISSOM_RETURN_IF_ERROR(WriteDrawn(flags.svg, result, "headline"));
+  LISSOM_RETURN_IF_ERROR(WriteDrawn(flags.markdown, result, "markdown"));
   absl::Status status =
-      WritePicture(flags.latency_svg, ToLatencySvg(result), "tails or latency");
-  status.Update(WritePicture(flags.growth_svg, ToGrowthSvg(result), "sizes"));
+      WriteDrawn(flags.latency_svg, result, "latency", "tails or latency");
+  status.Update(WriteDrawn(flags.growth_svg, result, "growth", "sizes"));
   return status;
 }
 
@@ -193,8 +193,8 @@ absl::Status RunComparison(const CompareFlags& flags,
   }
   LISSOM_RETURN_IF_ERROR(WriteOutputs(flags, result));
   for (const std::string& file :
-       {flags.json, flags.html, flags.svg, flags.markdown, flags.latency_svg,
-        flags.growth_svg}) {
+       {flags.json, flags.summary, flags.html, flags.svg, flags.markdown,
+        flags.latency_svg, flags.growth_svg}) {
     if (!file.empty()) std::printf("written: %s\n", file.c_str());
   }
   return status;

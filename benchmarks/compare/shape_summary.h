@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/result.h"
+#include "benchmarks/compare/summary.h"
 
 namespace lissom::bench {
 

@@ -1,10 +1,12 @@
 #include "benchmarks/compare/summary.h"
 
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "src/tools/terminal.h"
 #include "util/strings.h"
@@ -68,24 +70,15 @@ bool IsPublishable(const Result& result) {
          !result.checks_on;
 }
 
-std::string ConditionsText(const Result& result) {
-  std::string text;
-  for (const EngineFacts& facts : result.engines) {
-    if (facts.engine == kAnchor) text = "RocksDB " + facts.version + "; ";
-  }
-  return absl::StrFormat("%s%d processors; %s.", text, result.machine.cores,
-                         result.date.substr(0, 10));
-}
-
 bool IsPeer(std::string_view engine) {
   return engine != kOurs && engine != "null" &&
          engine.find('-') == std::string_view::npos;
 }
 
 std::string DisplayName(std::string_view engine) {
-  if (engine == "rocksdb") return "RocksDB";
-  if (engine == "leveldb") return "LevelDB";
-  if (engine == "lmdb") return "LMDB";
+  for (const auto& [name, display_name] : kDisplayNames) {
+    if (engine == name) return std::string(display_name);
+  }
   return std::string(engine);
 }
 
@@ -138,6 +131,25 @@ std::string RangeText(const Spread& ratio) {
   if (ratio.count == 0) return "";
   return absl::StrFormat("%.2f (%.2f - %.2f)", ratio.median, ratio.least,
                          ratio.most);
+}
+
+std::string ShortNumber(double value) {
+  struct Unit {
+    double size;
+    const char* name;
+  };
+  constexpr std::array<Unit, 4> kUnits = {
+      {{1e9, " G"}, {1e6, " M"}, {1e3, " k"}, {1, ""}}};
+  for (const Unit& unit : kUnits) {
+    // What rounds up to a thousand belongs to the next unit.
+    if (value < unit.size * 0.9995 && unit.size > 1) continue;
+    const double scaled = value / unit.size;
+    const int digits = scaled >= 99.95 || scaled == 0 ? 0
+                       : scaled >= 9.995              ? 1
+                                                      : 2;
+    return absl::StrCat(absl::StrFormat("%.*f", digits, scaled), unit.name);
+  }
+  return "0";
 }
 
 std::string ThreeDigits(double value) {

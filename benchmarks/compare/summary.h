@@ -8,9 +8,9 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
-#include "benchmarks/compare/charts.h"
 #include "benchmarks/compare/result.h"
 
 namespace lissom::bench {
@@ -28,13 +28,12 @@ bool HasTunedPair(const Cell& cell);
 // Is it a standard or a full comparison of a release build?
 bool IsPublishable(const Result& result);
 
-// For the foot of a picture: RocksDB's version, the processors and the day.
-std::string ConditionsText(const Result& result);
-
 // Another store: not ours, not null, and not one of them with other settings,
 // which stand in tables only.
 bool IsPeer(std::string_view engine);
 
+inline constexpr std::pair<std::string_view, std::string_view> kDisplayNames[] =
+    {{"rocksdb", "RocksDB"}, {"leveldb", "LevelDB"}, {"lmdb", "LMDB"}};
 // "RocksDB" for "rocksdb".
 std::string DisplayName(std::string_view engine);
 
@@ -53,29 +52,6 @@ inline constexpr HeadlineCell kHeadlineCells[] = {
 // The TableSize::data whose size is in the headline.
 inline constexpr std::string_view kJsonRows = "JSON rows";
 
-// The values of Cell::group, in the order in which they are shown.
-struct CellGroup {
-  std::string_view id;
-  std::string_view title;
-};
-inline constexpr CellGroup kCellGroups[] = {
-    {"write", "Writing"},
-    {"read", "Reading"},
-    {"latency", "Writing to an emulated cloud volume"},
-    {"transactions", "Transactions of many threads"},
-    {"uncached", "Reading more than the cache holds"},
-    {"real", "Real data, more than the cache holds"},
-    {"shapes", "Shapes of programs"},
-    {"deep", "A deep tree"},
-    {"cold", "Reads from the disk"},
-    {"writers", "Writers in 1 to 64 threads"},
-    {"sizes", "Real records at three sizes"},
-    {"tails", "The load before the fixed rate"},
-    {"ycsb", "YCSB"},
-    {"large", "Large values"},
-    {"features", "Transactions, ingestion and backups"},
-    {"beyond", "Data larger than memory"}};
-
 // Of the cell, ours first, then in the order of their first sample.
 std::vector<std::string> EnginesIn(const Cell& cell);
 std::vector<std::string> EnginesIn(const Result& result);
@@ -83,6 +59,12 @@ std::vector<std::string> EnginesIn(const Result& result);
 // Cells of a group that have samples, in the result's order.
 std::vector<const Cell*> CellsOf(const Result& result, std::string_view group);
 
+// lissom's ratio to another engine in one cell.
+struct RatioRow {
+  std::string label;
+  Spread ratio;
+  bool disturbed = false;
+};
 // One row a cell that both engines took part in.
 std::vector<RatioRow> RatioRows(const std::vector<const Cell*>& cells,
                                 std::string_view other);
@@ -91,6 +73,9 @@ std::vector<RatioRow> BetterRatioRows(const std::vector<const Cell*>& cells);
 
 // "1.50 (1.25 - 2.00)": median, minimum and maximum. Empty without a ratio.
 std::string RangeText(const Spread& ratio);
+
+// "1.23 M", "845 k", "12.3", "0.45": three digits.
+std::string ShortNumber(double value);
 
 // "7.44", "19.7", "18,200".
 std::string ThreeDigits(double value);

@@ -1,4 +1,5 @@
-// A result as tables for the terminal.
+#include "benchmarks/compare/terminal_report.h"
+
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -6,8 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "benchmarks/compare/charts.h"
-#include "benchmarks/compare/page.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "benchmarks/compare/volume_summary.h"

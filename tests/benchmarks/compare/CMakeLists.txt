@@ -5,7 +5,7 @@ endif()
 lissom_test(statistics_test DEPS lissom::compare_result)
 lissom_test(processes_test DEPS lissom::compare_result)
 lissom_test(result_test DEPS lissom::compare_result)
-lissom_test(page_test DEPS lissom::compare_result)
+lissom_test(terminal_report_test DEPS lissom::compare_result)
 lissom_test(engines_test DEPS lissom::compare_engines THREADS)
 lissom_test(host_test DEPS lissom::compare_driver THREADS)
 lissom_test(volume_test DEPS lissom::compare_driver THREADS)
@@ -22,8 +22,12 @@ add_dependencies(benchmarks_compare_full_parts_test lissom_compare)
 add_dependencies(benchmarks_compare_compare_real_test lissom_compare)
 add_dependencies(benchmarks_compare_compare_shapes_test lissom_compare)
 add_dependencies(benchmarks_compare_lissom_compare_test lissom_compare)
-foreach(test result page full_parts compare_real compare_shapes lissom_compare)
+foreach(test result terminal_report full_parts compare_real compare_shapes lissom_compare)
   target_compile_definitions(benchmarks_compare_${test}_test PRIVATE
     LISSOM_TESTDATA="${PROJECT_SOURCE_DIR}/tests/testdata/compare"
     LISSOM_COMPARE_PROGRAM="$<TARGET_FILE:lissom_compare>")
 endforeach()
+add_test(NAME benchmarks/compare/report_test
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/report_test.py
+          $<TARGET_FILE:lissom_compare>)
+set_tests_properties(benchmarks/compare/report_test PROPERTIES TIMEOUT 300)

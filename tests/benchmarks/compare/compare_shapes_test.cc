@@ -15,12 +15,13 @@
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/directory_size.h"
+#include "benchmarks/compare/draw.h"
 #include "benchmarks/compare/engines.h"
-#include "benchmarks/compare/page.h"
 #include "benchmarks/compare/page_cache.h"
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/shape_client.h"
 #include "benchmarks/compare/summary.h"
+#include "benchmarks/compare/terminal_report.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
 #include "util/os/posix_descriptor.h"
@@ -29,6 +30,13 @@ namespace lissom::bench::compare_shapes_test {
 namespace {
 
 using ::testing::HasSubstr;
+
+std::string ToMarkdown(const Result& result) {
+  return Draw(result, "markdown").value();
+}
+std::string ToHtml(const Result& result) {
+  return Draw(result, "html").value();
+}
 
 class CompareShapesTest : public testing::Test {
  protected:
@@ -150,7 +158,7 @@ TEST_F(CompareShapesTest, TailsTimeTheLoadAndTheGetsAndThePutsApart) {
     EXPECT_EQ(curves[1].offered, is_load ? 0 : 1000);
     EXPECT_THAT(ToText(result), HasSubstr(operation.title));
   }
-  EXPECT_THAT(ToLatencySvg(result), HasSubstr(">Puts at 1.00 k/s<"));
+  EXPECT_THAT(Draw(result, "latency").value(), HasSubstr(">Puts at 1.00 k/s<"));
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
 }
 
@@ -183,7 +191,8 @@ TEST_F(CompareShapesTest, EachSizeHasItsSpeedsAndBytesButIsInNoMean) {
     EXPECT_THAT(text, HasSubstr("Bytes written"));
     EXPECT_THAT(text, testing::Not(HasSubstr("All shapes")));
   }
-  EXPECT_THAT(ToGrowthSvg(result), HasSubstr(">" + largest.shape + "<"));
+  EXPECT_THAT(Draw(result, "growth").value(),
+              HasSubstr(">" + largest.shape + "<"));
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
 }
 
