@@ -19,6 +19,10 @@ class ValueSource {
   // compressed, above 0 to 1.
   ValueSource(uint64_t seed, size_t value_size, double compression_ratio = 0.5);
 
+  // Returns a source of YCSB's records, as its RocksDB binding stores them: ten
+  // fields of 100 random printable bytes, 1,140 bytes in all.
+  static ValueSource Ycsb(uint64_t seed);
+
   // Makes the text, some milliseconds' work. Idempotent.
   void Prepare();
   // The next value, a view that lives as long as this.
@@ -28,6 +32,7 @@ class ValueSource {
   const uint64_t seed_;
   const size_t value_size_;
   const double compression_ratio_;
+  bool is_ycsb_ = false;
   std::string text_;
   size_t at_ = 0;
 };

@@ -33,6 +33,7 @@ struct Settings {
   uint64_t ops_between_duration_checks = 1000;
   uint64_t value_size = 100;
   double compression_ratio = 0.5;
+  bool ycsb_values = false;  // YCSB's records replace the two fields above.
   uint64_t key_size = 16;
   uint64_t batch_size = 1;
   uint64_t seek_nexts = 0;
@@ -88,7 +89,10 @@ struct Worker {
         settings(run_settings),
         shared(run_shared),
         random(seed),
-        values(seed, run_settings.value_size, run_settings.compression_ratio) {}
+        values(run_settings.ycsb_values
+                   ? ValueSource::Ycsb(seed)
+                   : ValueSource(seed, run_settings.value_size,
+                                 run_settings.compression_ratio)) {}
 
   std::string_view KeyOf(uint64_t index);  // Lives until the next call.
   // Called after each operation (a batch is one per put).

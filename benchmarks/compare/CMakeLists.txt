@@ -37,7 +37,8 @@ lissom_library(compare_driver
   COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
        compare_full.cc compare_latency.cc compare_reads.cc compare_real.cc compare_shapes.cc
        compare_transactions.cc compare_uncached.cc compare_writers.cc compare_writes.cc
-       databases.cc directory_size.cc interrupt.cc page_cache.cc plan.cc real_sources.cc
+       compare_ycsb.cc databases.cc directory_size.cc interrupt.cc page_cache.cc plan.cc
+       real_sources.cc
   DEPS lissom::compare_engines lissom::compare_result lissom::bench_workloads lissom::child_process
        lissom::package_index ${CMAKE_DL_LIBS})
 # It defines functions of the C library that other sources of this target call.

@@ -31,6 +31,13 @@ double ExpectedKeys(uint64_t keys, double puts) {
 
 namespace {
 
+absl::Status CompareServerPart(const std::string& part, Bench& bench,
+                               Voice& voice, Result* result) {
+  if (part == "writers") return CompareWriters(bench, voice, result);
+  if (part == "ycsb") return CompareYcsb(bench, voice, result);
+  return CompareServerShape(part, bench, voice, result);
+}
+
 absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
                       Result* result) {
   if (plan.write) {
@@ -53,18 +60,13 @@ absl::Status AllParts(const Plan& plan, Bench& bench, Voice& voice,
     LISSOM_RETURN_IF_ERROR(CompareShapes(bench, voice, result));
   }
   for (const std::string& part : plan.server_parts) {
-    LISSOM_RETURN_IF_ERROR(
-        part == "writers" ? CompareWriters(bench, voice, result)
-                          : CompareServerShape(part, bench, voice, result));
+    LISSOM_RETURN_IF_ERROR(CompareServerPart(part, bench, voice, result));
   }
   if (!plan.size_factors.empty()) {
     LISSOM_RETURN_IF_ERROR(CompareSizes(bench, voice, result));
   }
   if (plan.tails_rate > 0) {
     LISSOM_RETURN_IF_ERROR(CompareTails(bench, voice, result));
-  }
-  if (plan.ycsb_records > 0) {
-    LISSOM_RETURN_IF_ERROR(CompareYcsb(bench, voice, result));
   }
   if (plan.large_bytes > 0) {
     LISSOM_RETURN_IF_ERROR(CompareLargeValues(bench, voice, result));

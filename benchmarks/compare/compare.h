@@ -51,8 +51,9 @@ absl::Status CompareServerShape(const std::string& part, Bench& bench,
 absl::Status CompareWriters(Bench& bench, Voice& voice, Result* result);
 // Overwriting values of 4 KiB and of 64 KiB.
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result);
-// The parts that only a full comparison has.
+// YCSB's load and its workloads A to F, each in a new process.
 absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result);
+// The parts that only a full comparison has.
 absl::Status CompareFeatures(Bench& bench, Voice& voice, Result* result);
 absl::Status CompareBeyondMemory(Bench& bench, Voice& voice, Result* result);
 // As CompareShapes, for the shape `profiles` at each size. A size for which the

@@ -87,16 +87,16 @@ Flag List(std::string name, std::string help,
 constexpr uint64_t kMaxKeyCount = 1'000'000'000;
 constexpr uint64_t kMegabyte = 1'000'000;
 
-// The last seven are those of --full; the standard comparison has `large`, too.
+// The last six are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",    "read",      "latency", "local_latency", "transactions",
-      "uncached", "real",      "shapes",  "deep",          "cold",
-      "writers",  "sustained", "ycsb",    "large",         "beyond",
-      "features", "sizes",     "tails"};
+      "write",    "read",  "latency",   "local_latency", "transactions",
+      "uncached", "real",  "shapes",    "deep",          "cold",
+      "writers",  "ycsb",  "sustained", "large",         "beyond",
+      "features", "sizes", "tails"};
   return names;
 }
-constexpr size_t kPartsOfAll = 11;
+constexpr size_t kPartsOfAll = 12;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -104,12 +104,11 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
   };
   return {
       Switch("quick", "1 M keys, about 5 minutes", mode(Mode::kQuick)),
-      Switch(
-          "full",
-          "adds 10 minutes of overwriting, YCSB, up to 9 GB of records, data "
-          "larger than memory, ingestion, backups, and latency on the local "
-          "disk; hours",
-          mode(Mode::kFull)),
+      Switch("full",
+             "adds 10 minutes of overwriting, up to 9 GB of records, data "
+             "larger than memory, ingestion, backups, and latency on the local "
+             "disk; hours",
+             mode(Mode::kFull)),
       Switch("ci", "50 k keys: does everything run and agree?",
              mode(Mode::kCi)),
       Text("dir", "a directory", "for the databases; default: $TMPDIR or /tmp",
@@ -147,8 +146,8 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
            "application workloads to run in the part shapes; default: all",
            ShapeNames(), &flags.shapes),
       Factor("shape_scale",
-             "multiplies the counts of shapes, deep, cold, writers, sizes and "
-             "tails; the standard is 1",
+             "multiplies the counts of shapes, deep, cold, writers, ycsb, "
+             "sizes and tails; the standard is 1",
              0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
@@ -363,7 +362,6 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("sizes")) plan.size_factors.clear();
     if (!has("tails")) plan.tails_rate = 0;
     if (!has("sustained")) plan.sustained_seconds = 0;
-    if (!has("ycsb")) plan.ycsb_records = 0;
     if (!has("large")) plan.large_bytes = 0;
     if (!has("features")) plan.feature_keys = 0;
     if (!has("beyond")) plan.beyond_left_bytes = 0;

@@ -1,4 +1,4 @@
-// The parts that take long: YCSB, large values, data larger than memory.
+// The parts that take long: large values, and data larger than memory.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -15,7 +15,6 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "benchmarks/bench/workload.h"
 #include "benchmarks/compare/compare.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -29,79 +28,10 @@ absl::Status WithChild(Bench& bench, const std::string& engine, Work work) {
   const std::string name = "full-" + engine;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> child,
                           bench.Start(engine, name));
-  absl::Status status = work(*child, name);
+  absl::Status status = work(*child);
   bench.End(std::move(child), name);
   return status;
 }
-
-// YCSB's workloads on databases of one engine.
-class YcsbRun {
- public:
-  YcsbRun(Bench& bench, Child& child, std::string name, uint64_t round,
-          Result& result)
-      : bench_(bench),
-        child_(child),
-        name_(std::move(name)),
-        round_(round),
-        result_(result) {}
-
-  absl::Status Go() {
-    LISSOM_ASSIGN_OR_RETURN(const Measured load, Load());
-    Add("ycsbload", "YCSB load", 1, load);
-    LISSOM_RETURN_IF_ERROR(Measure("ycsba", "YCSB A: half updates"));
-    LISSOM_RETURN_IF_ERROR(Measure("ycsbb", "YCSB B: 5 % updates"));
-    LISSOM_RETURN_IF_ERROR(Measure("ycsbc", "YCSB C: reads"));
-    LISSOM_RETURN_IF_ERROR(Measure("ycsbf", "YCSB F: read, modify, write"));
-    LISSOM_RETURN_IF_ERROR(Measure("ycsbd", "YCSB D: reads of the latest"));
-    // D has added the records that E would add.
-    LISSOM_RETURN_IF_ERROR(Load().status());
-    return Measure("ycsbe", "YCSB E: short scans");
-  }
-
- private:
-  // All records into an empty database.
-  absl::StatusOr<Measured> Load() {
-    Request two_writers;
-    two_writers.threads = 2;
-    LISSOM_RETURN_IF_ERROR(
-        bench_.Open(child_, name_, /*fresh=*/true, two_writers));
-    return Run("ycsbload", 1);
-  }
-
-  absl::Status Measure(const std::string& workload, const std::string& title) {
-    constexpr uint64_t kThreads = 2;
-    LISSOM_ASSIGN_OR_RETURN(const Measured measured, Run(workload, kThreads));
-    Add(workload, title, kThreads, measured);
-    return absl::OkStatus();
-  }
-
-  absl::StatusOr<Measured> Run(const std::string& workload, uint64_t threads) {
-    Request request;
-    request.what = "run";
-    request.workload = workload;
-    request.keys = bench_.plan().ycsb_records;
-    request.operations = bench_.plan().ycsb_records / 2;
-    request.value_size = 1000;
-    request.threads = threads;
-    request.seed = 11 + round_;
-    LISSOM_ASSIGN_OR_RETURN(Measured measured,
-                            bench_.MeasureUntilIdle(child_, request));
-    LISSOM_RETURN_IF_ERROR(bench_.Settle(child_).status());
-    return measured;
-  }
-
-  void Add(const std::string& workload, const std::string& title,
-           uint64_t threads, const Measured& measured) {
-    CellNamed(result_, workload, title, "ycsb", threads)
-        .samples.push_back(SampleOf(child_.engine(), round_, measured));
-  }
-
-  Bench& bench_;
-  Child& child_;
-  const std::string name_;
-  const uint64_t round_;
-  Result& result_;
-};
 
 absl::Status LargeOf(Bench& bench, Child& child, uint64_t value_size,
                      uint64_t round, Result* result) {
@@ -263,26 +193,6 @@ class BeyondMemory {
 
 }  // namespace
 
-absl::Status CompareYcsb(Bench& bench, Voice& voice, Result* result) {
-  if (FindWorkload("ycsbload") == nullptr) {
-    result->notes.emplace_back("YCSB was left out: there are no workloads.");
-    return absl::OkStatus();
-  }
-  const std::vector<std::string>& engines = bench.plan().ycsb_engines;
-  const uint64_t rounds = bench.plan().full_rounds;
-  voice.Part("YCSB", rounds * engines.size());
-  for (uint64_t round = 0; round < rounds; ++round) {
-    for (const std::string& engine : RoundOrder(engines, round)) {
-      voice.Step(absl::StrCat("round ", round + 1, ": ", engine));
-      LISSOM_RETURN_IF_ERROR(
-          WithChild(bench, engine, [&](Child& child, const std::string& name) {
-            return YcsbRun(bench, child, name, round, *result).Go();
-          }));
-    }
-  }
-  return absl::OkStatus();
-}
-
 absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result) {
   const std::vector<std::string> engines = {"lissom-blobs", "rocksdb-blobs",
                                             "lissom", "rocksdb"};
@@ -293,10 +203,9 @@ absl::Status CompareLargeValues(Bench& bench, Voice& voice, Result* result) {
       for (const std::string& engine :
            RoundOrder(engines, round, bench.plan().others_write_every)) {
         voice.Step(absl::StrCat(value_size >> 10, " KiB, ", engine));
-        LISSOM_RETURN_IF_ERROR(
-            WithChild(bench, engine, [&](Child& child, const std::string&) {
-              return LargeOf(bench, child, value_size, round, result);
-            }));
+        LISSOM_RETURN_IF_ERROR(WithChild(bench, engine, [&](Child& child) {
+          return LargeOf(bench, child, value_size, round, result);
+        }));
       }
     }
   }

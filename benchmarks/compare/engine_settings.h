@@ -65,7 +65,7 @@ struct EngineSettings {
   // RocksDB must be opened for one kind.
   std::optional<Transactions> transactions = std::nullopt;
   // Implies `defaults`, but RocksDB gets LZ4 and filters, as in most programs.
-  // Only lissom and RocksDB use it.
+  // For LevelDB it only turns on the default compression. LMDB ignores it.
   std::optional<ShapeSettings> shape = std::nullopt;
 };
 

@@ -85,6 +85,7 @@ Settings SettingsOf(const Request& request) {
     settings.writes = request.operations;
   }
   settings.value_size = request.value_size;
+  settings.ycsb_values = request.ycsb_values;
   settings.batch_size = request.batch_size;
   settings.seek_nexts = request.seek_nexts;
   settings.write_rate_limit = request.write_rate_limit;

@@ -150,7 +150,9 @@ class LevelDbEngine final : public Engine {
     options.create_if_missing = true;
     options.block_cache = cache_.get();
     if (!settings.defaults) {
-      options.compression = leveldb::kNoCompression;
+      if (!settings.shape.has_value()) {
+        options.compression = leveldb::kNoCompression;
+      }
       options.write_buffer_size = settings.write_buffer_size;
       options.max_file_size = size_t{64} << 20;
       options.block_size = settings.block_size;

@@ -40,6 +40,15 @@ absl::StatusOr<std::unique_ptr<Child>> Bench::Start(const std::string& engine,
   return child;
 }
 
+absl::Status Bench::Restart(std::unique_ptr<Child>& child) {
+  LISSOM_RETURN_IF_ERROR(child->Call("close").status());
+  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<Child> next,
+                          Child::Start(program_, child->engine()));
+  std::replace(own_.begin(), own_.end(), child->pid(), next->pid());
+  child = std::move(next);
+  return absl::OkStatus();
+}
+
 void Bench::End(std::unique_ptr<Child> child, const std::string& name) {
   own_.erase(std::remove(own_.begin(), own_.end(), child->pid()), own_.end());
   child.reset();
@@ -95,6 +104,13 @@ absl::StatusOr<Measured> Bench::MeasureUntilIdle(Child& child,
   // RocksDB is polled, which takes 10 ms even if it has nothing to do.
   if (wait.reply.written_bytes == 0) return run;
   return Together(run, wait);
+}
+
+absl::StatusOr<Measured> Bench::MeasureUntilSettled(Child& child,
+                                                    const Request& request) {
+  LISSOM_ASSIGN_OR_RETURN(Measured run, Measure(child, request));
+  LISSOM_ASSIGN_OR_RETURN(const Measured wait, Settle(child));
+  return wait.reply.written_bytes == 0 ? run : Together(run, wait);
 }
 
 // The kernel counts in hundredths of a second: of a short run one tick of

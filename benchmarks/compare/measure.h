@@ -42,6 +42,9 @@ class Bench {
   absl::StatusOr<std::unique_ptr<Child>> Start(const std::string& engine,
                                                const std::string& name,
                                                const Request& from = {});
+  // Closes the database, and replaces the process by a new one, in which no
+  // database is open. After an error, `child` is still the old process.
+  absl::Status Restart(std::unique_ptr<Child>& child);
   // Ends the process and removes what is in its directory.
   void End(std::unique_ptr<Child> child, const std::string& name);
 
@@ -57,6 +60,9 @@ class Bench {
   // nothing. LevelDB is not waited for, because it cannot tell when it is idle.
   absl::StatusOr<Measured> MeasureUntilIdle(Child& child,
                                             const Request& request);
+  // Like MeasureUntilIdle, but it flushes too, and also waits for LevelDB.
+  absl::StatusOr<Measured> MeasureUntilSettled(Child& child,
+                                               const Request& request);
   // A run and the drain behind it, judged as one.
   Measured Together(const Measured& run, const Measured& drain) const;
 

@@ -18,7 +18,7 @@ std::string_view ModeName(Mode mode) {
 
 const std::vector<std::string>& ServerParts() {
   static const std::vector<std::string>& names =
-      *new std::vector<std::string>{"deep", "cold", "writers"};
+      *new std::vector<std::string>{"deep", "cold", "writers", "ycsb"};
   return names;
 }
 
@@ -77,8 +77,8 @@ Plan PlanFor(Mode mode) {
           "lissom",           "rocksdb",       "leveldb", "lissom-defaults",
           "rocksdb-defaults", "rocksdb-tuned", "null"};
       plan.readers = {"lmdb"};
+      plan.ycsb_engines = {"lissom", "rocksdb", "leveldb", "lmdb"};
       plan.sustained_seconds = 600;
-      plan.ycsb_records = 1'000'000;
       plan.large_bytes = uint64_t{2} << 30;
       plan.beyond_left_bytes = uint64_t{4} << 30;
       plan.feature_keys = 4'000'000;

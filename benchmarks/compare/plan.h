@@ -81,15 +81,13 @@ struct Plan {
   double shape_scale = 1;
   uint64_t shape_rounds = 3;
   std::string contents_index = {};  // A file, for the shape `paths`.
-  // Which of the parts `deep`, `cold` and `writers` run. They have the scale
-  // and the rounds of the shapes.
+  // Which of the parts `deep`, `cold`, `writers` and `ycsb` run. They have the
+  // scale and the rounds of the shapes.
   std::vector<std::string> server_parts = {};
+  std::vector<std::string> ycsb_engines = {"lissom", "rocksdb"};
   // Those that only a full comparison has.
   double sustained_seconds = 0;
-  uint64_t full_rounds = 3;  // Of ycsb, large and beyond.
-  std::vector<std::string> ycsb_engines = {"lissom", "rocksdb", "leveldb",
-                                           "lmdb"};
-  uint64_t ycsb_records = 0;
+  uint64_t full_rounds = 3;  // Of large and beyond.
   uint64_t beyond_left_bytes =
       0;                      // Memory that is left to data larger than it.
   uint64_t feature_keys = 0;  // That are ingested; transactions use a quarter.

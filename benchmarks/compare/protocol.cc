@@ -27,6 +27,7 @@ void Fields(Request& r, Visit visit) {
   visit("batch_size", r.batch_size);
   visit("seek_nexts", r.seek_nexts);
   visit("value_size", r.value_size);
+  visit("ycsb_values", r.ycsb_values);
   visit("write_rate_limit", r.write_rate_limit);
   visit("seed", r.seed);
   visit("rate", r.rate);

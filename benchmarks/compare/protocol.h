@@ -58,6 +58,8 @@ struct Request {
   uint64_t batch_size = 1;
   uint64_t seek_nexts = 0;
   uint64_t value_size = 100;
+  bool ycsb_values =
+      false;  // Of run: YCSB's records, which have their own size.
   uint64_t write_rate_limit = 0;  // Bytes a second of a writer beside.
   uint64_t seed = 0;
   double rate = 0;              // Operations a second, of offer.

@@ -77,7 +77,8 @@ ShapeTable TimeTable(const Result& result) {
       .header = {"microseconds an operation", "wall: lissom", "wall: RocksDB",
                  "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
                  "CPU: speed ratio", "samples"}};
-  for (const char* group : {"shapes", "sizes", "deep", "cold", "writers"}) {
+  for (const char* group :
+       {"shapes", "sizes", "deep", "cold", "writers", "ycsb"}) {
     for (const Cell* cell : CellsOf(result, group)) {
       std::vector<std::string>& row = table.rows.emplace_back();
       row.emplace_back(absl::StripSuffix(cell->title, kByProcessorTime));

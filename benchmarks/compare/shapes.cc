@@ -590,6 +590,11 @@ const Shape& ProfilesShape() {
   return shape;
 }
 
+const Shape& YcsbShape() {
+  static const Shape& shape = *new Shape{.name = "ycsb", .phases = {}};
+  return shape;
+}
+
 // The keys of the records are about as long as those of the users.
 uint64_t LoadedBytes(const Shape& shape, const RealData& records,
                      double scale) {
@@ -637,6 +642,7 @@ const std::vector<Shape>& ServerShapes() {
 
 absl::StatusOr<const Shape*> FindShape(std::string_view name) {
   if (name == ProfilesShape().name) return &ProfilesShape();
+  if (name == YcsbShape().name) return &YcsbShape();
   for (const Shape& shape : ServerShapes()) {
     if (shape.name == name) return &shape;
   }

@@ -49,11 +49,14 @@ std::vector<std::string> ShapeNames();
 // The shape of the part `sizes`.
 const Shape& ProfilesShape();
 
+// The settings of the part `ycsb`. Its phases are workloads of lissom_bench.
+const Shape& YcsbShape();
+
 // Returns about how many bytes of keys and values the shape loads.
 // Requires: shape.loaded_records is set.
 uint64_t LoadedBytes(const Shape& shape, const RealData& records, double scale);
 
-// Also finds `profiles`, and the shapes of the parts `deep` and `cold`.
+// Also finds `profiles`, `ycsb`, and the shapes of the parts `deep` and `cold`.
 // kInvalidArgument: there is no such shape.
 absl::StatusOr<const Shape*> FindShape(std::string_view name);
 

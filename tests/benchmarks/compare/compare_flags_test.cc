@@ -50,12 +50,13 @@ TEST(CompareFlags, PartsLeaveOutTheOthers) {
   EXPECT_TRUE(read.read);
   EXPECT_FALSE(read.local_latency || read.transactions);
   EXPECT_EQ(read.volume.rounds, 0u);
-  EXPECT_EQ(read.ycsb_records + read.uncached_keys + read.real_bytes, 0u);
+  EXPECT_EQ(read.uncached_keys + read.real_bytes, 0u);
+  EXPECT_EQ(read.server_parts, Arguments{});
   EXPECT_EQ(read.sustained_seconds, 0);
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--parts=local_latency"})).read);
   const Plan full = PlanOf(*ParseCompareFlags({"--full", "--parts=ycsb"}));
   EXPECT_FALSE(full.write || full.read);
-  EXPECT_GT(full.ycsb_records, 0u);
+  EXPECT_EQ(full.server_parts, Arguments{"ycsb"});
   EXPECT_EQ(full.large_bytes, 0u);
   EXPECT_GT(PlanOf(*ParseCompareFlags({"--parts=large"})).large_bytes, 0u);
   EXPECT_TRUE(PlanOf(*ParseCompareFlags({"--engines=lmdb"})).readers.empty());
@@ -109,7 +110,7 @@ TEST(CompareFlags, TheQuickComparisonHasTheServerPartsOnlyByName) {
     return PlanOf(*ParseCompareFlags(arguments)).server_parts;
   };
   for (const Arguments& mode : {Arguments{}, {"--ci"}, {"--full"}}) {
-    EXPECT_EQ(parts(mode), (Arguments{"deep", "cold", "writers"}));
+    EXPECT_EQ(parts(mode), (Arguments{"deep", "cold", "writers", "ycsb"}));
   }
   EXPECT_EQ(parts({"--quick"}), Arguments{});
   EXPECT_EQ(parts({"--parts=shapes"}), Arguments{});
@@ -191,7 +192,7 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,local_latency,transactions,uncached,real,shapes,"
-      "deep,cold,writers,sustained,ycsb,large,beyond,"
+      "deep,cold,writers,ycsb,sustained,large,beyond,"
       "features,sizes,tails";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},
@@ -235,8 +236,8 @@ TEST(CompareFlags, MistakesAreNamed) {
       {{"--engines="}, "--engines wants " + engines + ", not ''"},
       {{"--parts=reads"}, "--parts wants " + parts + ", not 'reads'"},
       {{"--parts=read,"}, "--parts wants " + parts + ", not 'read,'"},
-      {{"--quick", "--parts=ycsb"},
-       "--parts=ycsb is a part of --full: give both"},
+      {{"--quick", "--parts=sustained"},
+       "--parts=sustained is a part of --full: give both"},
       {{"--parts=sizes"}, "--parts=sizes is a part of --full: give both"},
       {{"--ci", "--parts=large"},
        "--parts=large is a part of --full: give both"},

@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ class FullPartsTest : public testing::Test {
 cd "${0%/*}" || exit
 while read -r request <&3; do
   printf '%s\n' "$request" >>requests
+  echo $$ >>processes
   case $request in
   *readmissing*) cat found_nothing >&3 ;;
   *) cat reply >&3 ;;
@@ -65,7 +67,9 @@ done
 };
 
 TEST_F(FullPartsTest, YcsbRunsOnEveryStore) {
-  plan_.ycsb_records = 1000;
+  plan_.shape_scale = 0.001;
+  plan_.shape_rounds = 3;
+  plan_.ycsb_engines = PlanFor(Mode::kFull).ycsb_engines;
   Bench bench(plan_, LISSOM_COMPARE_PROGRAM, directory_);
   const absl::Status status = CompareYcsb(bench, voice_, &result_);
   ASSERT_OK(status);
@@ -75,12 +79,18 @@ TEST_F(FullPartsTest, YcsbRunsOnEveryStore) {
     EXPECT_GT(RatiosOf(cell, kOurs, kAnchor).count, 0u) << cell.id;
     for (const Sample& sample : cell.samples) EXPECT_GT(sample.value, 0);
   }
+  // The records are still there for a new process.
+  for (const Sample& sample : FindCell(result_, "ycsbc")->samples) {
+    EXPECT_EQ(sample.found, 1000u) << sample.engine;
+  }
   EXPECT_TRUE(std::filesystem::is_empty(directory_));
 }
 
 // What E inserts must be new; D has put records where E would put them.
 TEST_F(FullPartsTest, YcsbEHasADatabaseThatWasLoadedForIt) {
-  plan_.ycsb_records = 1000;
+  plan_.shape_scale = 0.001;
+  plan_.shape_rounds = 3;
+  plan_.ycsb_engines = PlanFor(Mode::kFull).ycsb_engines;
   Reply reply;
   reply.operations = 1;
   reply.seconds = 1;
@@ -90,7 +100,7 @@ TEST_F(FullPartsTest, YcsbEHasADatabaseThatWasLoadedForIt) {
   std::vector<std::string> ran;  // On the present database.
   int times = 0;
   for (const Request& request : RequestsToStandIn()) {
-    if (request.what == "open") ran.clear();
+    if (request.what == "open" && request.fresh) ran.clear();
     if (request.what == "run") ran.push_back(request.workload);
     if (request.workload != "ycsbe") continue;
     EXPECT_EQ(ran, (std::vector<std::string>{"ycsbload", "ycsbe"}));
@@ -101,6 +111,31 @@ TEST_F(FullPartsTest, YcsbEHasADatabaseThatWasLoadedForIt) {
   // The second load is no sample.
   EXPECT_EQ(FindCell(result_, "ycsbload")->samples.size(),
             static_cast<size_t>(times));
+}
+
+TEST_F(FullPartsTest, EachYcsbPhaseHasANewProcessAndCountsPostponedWork) {
+  plan_.ycsb_engines = {"lissom"};
+  Reply reply;
+  reply.operations = reply.written_bytes = 1;
+  reply.seconds = 1;
+  Bench bench(plan_, StandIn(reply), directory_);
+  ASSERT_OK(CompareYcsb(bench, voice_, &result_));
+  std::ifstream processes(directory_ + "/processes");
+  std::set<int> phase_processes;
+  for (const Request& request : RequestsToStandIn()) {
+    int process = 0;
+    processes >> process;
+    if (request.what == "open") {
+      EXPECT_EQ(request.shape, "ycsb");  // This selects the compression.
+    }
+    if (request.what != "run") continue;
+    EXPECT_TRUE(request.ycsb_values);
+    phase_processes.insert(process);
+  }
+  EXPECT_EQ(phase_processes.size(), 8u);
+  for (const Cell& cell : result_.cells) {
+    EXPECT_EQ(cell.samples[0].seconds, 2) << cell.id;
+  }
 }
 
 // "Beside a writer of 100 k/s" is not true of who took 94 k/s.

@@ -103,8 +103,9 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // The shapes have 18 phases without `paths`, which needs --contents. Three of
   // them need the package index.
   const size_t phases = kinds == 3 ? 18 : 15;
-  // The parts `deep` and `cold` need it too. The part `writers` has 13 cells.
-  const size_t servers = kinds == 3 ? 7 + 9 + 13 : 13;
+  // The parts `deep` and `cold` need it too. The part `writers` has 13 cells,
+  // and `ycsb` has 7.
+  const size_t servers = (kinds == 3 ? 7 + 9 : 0) + 13 + 7;
   EXPECT_EQ(result->cells.size(), 34 + phases + servers + 4 * kinds);
   for (const Cell& cell : result->cells) {
     size_t engines = cell.group == "write" || cell.group == "read" ? 5 : 2;
@@ -116,7 +117,7 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
       EXPECT_GT(sample.value, 0) << cell.id << " " << sample.engine;
       if (sample.engine == "null") continue;
       // What one of several writers finds depends on the pace of the others.
-      if (!cell.id.starts_with("writers_updates")) {
+      if (!cell.id.starts_with("writers_updates") && cell.id != "ycsbd") {
         EXPECT_EQ(sample.found, cell.samples[0].found)
             << cell.id << " " << sample.engine;
       }
