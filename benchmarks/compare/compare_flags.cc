@@ -90,13 +90,13 @@ constexpr uint64_t kMegabyte = 1'000'000;
 // The last six are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",    "read",  "latency",   "local_latency", "transactions",
-      "uncached", "real",  "shapes",    "deep",          "cold",
-      "writers",  "ycsb",  "sustained", "large",         "beyond",
-      "features", "sizes", "tails"};
+      "write",    "read",     "latency", "local_latency", "transactions",
+      "uncached", "real",     "shapes",  "deep",          "cold",
+      "writers",  "ycsb",     "sized",   "sustained",     "large",
+      "beyond",   "features", "sizes",   "tails"};
   return names;
 }
-constexpr size_t kPartsOfAll = 12;
+constexpr size_t kPartsOfAll = 13;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -145,10 +145,11 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       List("shapes",
            "application workloads to run in the part shapes; default: all",
            ShapeNames(), &flags.shapes),
-      Factor("shape_scale",
-             "multiplies the counts of shapes, deep, cold, writers, ycsb, "
-             "sizes and tails; the standard is 1",
-             0.001, 100, &flags.shape_scale),
+      Factor(
+          "shape_scale",
+          "multiplies the counts of shapes, deep, cold, writers, ycsb, sized, "
+          "sizes and tails; the standard is 1",
+          0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
            &flags.contents),

@@ -1,5 +1,5 @@
-// The parts `shapes`, `deep`, `cold`, `sizes` and `tails`: each run has its own
-// process and an empty directory.
+// The parts `shapes`, `deep`, `cold`, `sized`, `sizes` and `tails`: each run
+// has its own process and an empty directory.
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -243,6 +243,39 @@ std::string ShapeSettingsText(const Plan& plan, const Shape& shape) {
       "seconds are processor time, with background threads.");
 }
 
+absl::Status MeasureShapeOfPart(const std::string& part, const Shape& shape,
+                                Bench& bench, Voice& voice, Result& result) {
+  const Plan& plan = bench.plan();
+  const std::unique_ptr<RealData> records =
+      RecordsOfShape(shape, bench, voice, result);
+  if (records == nullptr && shape.source != Shape::Source::kNone) {
+    return absl::OkStatus();
+  }
+  const uint64_t bytes = LoadedBytes(shape, records.get(), plan.shape_scale);
+  const absl::Status room = CheckFreeDisk(bench.PathOf(""), bytes);
+  if (!room.ok()) {
+    NoteLeftOut(shape.name, room, voice, result);
+    return absl::OkStatus();
+  }
+  result.notes.push_back(
+      absl::StrCat("The shape ", shape.name, " loads ",
+                   BytesText(bytes, ByteUnits::kPowersOfTen), " with ",
+                   BytesText(shape.cache_size),
+                   " of cache. Every phase ends when the engine is idle."));
+  const ShapeTask task{
+      .shape = shape,
+      .scale = plan.shape_scale,
+      .rounds = plan.shape_rounds,
+      .records = records.get(),
+      .id = shape.name,
+      .title = shape.name,
+      .group = part,
+      .bytes = result.server_bytes,
+      .by_wall_time = std::ranges::any_of(shape.phases, &Shape::Phase::is_cold),
+      .amplifications = true};
+  return ShapeRun(bench, voice, result, task).Go();
+}
+
 absl::Status MeasureTails(Bench& bench, Child& child, Request request,
                           uint64_t round, Result& result) {
   request.what = "tails_load";
@@ -354,32 +387,15 @@ absl::Status CompareServerShape(const std::string& part, Bench& bench,
                      " was left out: it runs only on lissom and rocksdb."));
     return absl::OkStatus();
   }
-  LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(part));
-  const std::unique_ptr<RealData> records =
-      RecordsOfShape(*shape, bench, voice, *result);
-  if (records == nullptr) return absl::OkStatus();
-  const uint64_t bytes = LoadedBytes(*shape, *records, plan.shape_scale);
-  const absl::Status room = CheckFreeDisk(bench.PathOf(""), bytes);
-  if (!room.ok()) {
-    NoteLeftOut(part, room, voice, *result);
-    return absl::OkStatus();
+  if (part != "sized") {
+    LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(part));
+    return MeasureShapeOfPart(part, *shape, bench, voice, *result);
   }
-  result->notes.push_back(absl::StrCat(
-      "The part ", part, " loads ", BytesText(bytes, ByteUnits::kPowersOfTen),
-      " with ", BytesText(shape->cache_size),
-      " of cache. Every phase ends when the engine is idle."));
-  const ShapeTask task{.shape = *shape,
-                       .scale = plan.shape_scale,
-                       .rounds = plan.shape_rounds,
-                       .records = records.get(),
-                       .id = part,
-                       .title = part,
-                       .group = part,
-                       .bytes = result->server_bytes,
-                       .by_wall_time = std::ranges::any_of(
-                           shape->phases, &Shape::Phase::is_cold),
-                       .amplifications = true};
-  return ShapeRun(bench, voice, *result, task).Go();
+  for (const Shape& shape : SizedShapes()) {
+    LISSOM_RETURN_IF_ERROR(
+        MeasureShapeOfPart(part, shape, bench, voice, *result));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
@@ -399,7 +415,7 @@ absl::Status CompareSizes(Bench& bench, Voice& voice, Result* result) {
   if (records == nullptr) return absl::OkStatus();
   for (const double factor : plan.size_factors) {
     const double scale = plan.shape_scale * factor;
-    const uint64_t bytes = LoadedBytes(shape, *records, scale);
+    const uint64_t bytes = LoadedBytes(shape, records.get(), scale);
     const ShapeTask task{
         .shape = shape,
         .scale = scale,

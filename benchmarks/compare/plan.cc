@@ -18,7 +18,7 @@ std::string_view ModeName(Mode mode) {
 
 const std::vector<std::string>& ServerParts() {
   static const std::vector<std::string>& names =
-      *new std::vector<std::string>{"deep", "cold", "writers", "ycsb"};
+      *new std::vector<std::string>{"deep", "cold", "writers", "ycsb", "sized"};
   return names;
 }
 

@@ -81,8 +81,8 @@ struct Plan {
   double shape_scale = 1;
   uint64_t shape_rounds = 3;
   std::string contents_index = {};  // A file, for the shape `paths`.
-  // Which of the parts `deep`, `cold`, `writers` and `ycsb` run. They have the
-  // scale and the rounds of the shapes.
+  // Which of the parts `deep`, `cold`, `writers`, `ycsb` and `sized` run. They
+  // have the scale and the rounds of the shapes.
   std::vector<std::string> server_parts = {};
   std::vector<std::string> ycsb_engines = {"lissom", "rocksdb"};
   // Those that only a full comparison has.

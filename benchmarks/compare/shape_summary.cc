@@ -78,7 +78,7 @@ ShapeTable TimeTable(const Result& result) {
                  "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
                  "CPU: speed ratio", "samples"}};
   for (const char* group :
-       {"shapes", "sizes", "deep", "cold", "writers", "ycsb"}) {
+       {"shapes", "sizes", "deep", "cold", "writers", "ycsb", "sized"}) {
     for (const Cell* cell : CellsOf(result, group)) {
       std::vector<std::string>& row = table.rows.emplace_back();
       row.emplace_back(absl::StripSuffix(cell->title, kByProcessorTime));

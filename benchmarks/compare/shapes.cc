@@ -519,6 +519,68 @@ void Ranges(PhaseContext& c) {
 void Scan(PhaseContext& c) { c.db.Scan({.max_entries = c.Scaled(kUsers / 4)}); }
 
 }  // namespace cold_shape
+
+// A gigabyte of values of one size that do not compress, such as embeddings.
+template <size_t kValueBytes>
+class SizedShape {
+ public:
+  static Shape Make() {
+    return {.name = absl::StrCat("sized_", kValueBytes / 1000, "kb"),
+            .phases = {{"load", Load},
+                       {"gets", Gets},
+                       {"ranges", Ranges},
+                       {"scan", Scan},
+                       {"overwrite", Overwrite}},
+            .batch_size = 65'536 / kValueBytes,
+            .loaded_records = kValues,
+            .record_bytes = kKeyBytes + kValueBytes};
+  }
+
+ private:
+  static constexpr uint64_t kValues = 1'000'000'000 / kValueBytes;
+  static constexpr size_t kKeyBytes = 16;
+
+  static std::string_view KeyOf(PhaseContext& c, uint64_t number) {
+    return c.key.Clear().RandomBytes(number, kKeyBytes).view();
+  }
+
+  // The values are cut from a pool, so that making them takes no time. The
+  // flush counts the bytes of the last memtable for the phase that filled it.
+  template <typename NumberOf>
+  static void PutAndFlush(PhaseContext& c, uint64_t puts, NumberOf number_of) {
+    const std::string_view pool =
+        c.value.RandomBytes(c.random.Next(), size_t{24} << 20).view();
+    for (uint64_t i = 0; i < puts; ++i) {
+      const size_t at = c.random.Uniform(pool.size() - kValueBytes);
+      c.db.Put(KeyOf(c, number_of(i)), pool.substr(at, kValueBytes));
+    }
+    c.db.FlushAll();
+  }
+
+  static void Load(PhaseContext& c) {
+    PutAndFlush(c, c.Scaled(kValues), [](uint64_t i) { return i; });
+  }
+
+  static void Gets(PhaseContext& c) {
+    for (uint64_t i = 0; i < c.Scaled(kValues / 2); ++i) {
+      c.db.Get(KeyOf(c, c.AnyOf(kValues)));
+    }
+  }
+
+  static void Ranges(PhaseContext& c) {
+    for (uint64_t i = 0; i < c.Scaled(kValues / 20); ++i) {
+      c.db.Scan({.from = KeyOf(c, c.AnyOf(kValues)), .max_entries = 20});
+    }
+  }
+
+  static void Scan(PhaseContext& c) { c.db.Scan({}); }
+
+  static void Overwrite(PhaseContext& c) {
+    PutAndFlush(c, 3 * c.Scaled(kValues),
+                [&c](uint64_t) { return c.AnyOf(kValues); });
+  }
+};
+
 }  // namespace
 
 const std::vector<Shape>& Shapes() {
@@ -590,15 +652,24 @@ const Shape& ProfilesShape() {
   return shape;
 }
 
+const std::vector<Shape>& SizedShapes() {
+  static const std::vector<Shape>& shapes = *new std::vector<Shape>{
+      SizedShape<1'000>::Make(), SizedShape<4'000>::Make(),
+      SizedShape<10'000>::Make()};
+  return shapes;
+}
+
 const Shape& YcsbShape() {
   static const Shape& shape = *new Shape{.name = "ycsb", .phases = {}};
   return shape;
 }
 
 // The keys of the records are about as long as those of the users.
-uint64_t LoadedBytes(const Shape& shape, const RealData& records,
+uint64_t LoadedBytes(const Shape& shape, const RealData* records,
                      double scale) {
-  return records.BytesOf(ScaledCount(shape.loaded_records, scale));
+  const uint64_t count = ScaledCount(shape.loaded_records, scale);
+  return records == nullptr ? count * shape.record_bytes
+                            : records->BytesOf(count);
 }
 
 namespace {
@@ -643,11 +714,10 @@ const std::vector<Shape>& ServerShapes() {
 absl::StatusOr<const Shape*> FindShape(std::string_view name) {
   if (name == ProfilesShape().name) return &ProfilesShape();
   if (name == YcsbShape().name) return &YcsbShape();
-  for (const Shape& shape : ServerShapes()) {
-    if (shape.name == name) return &shape;
-  }
-  for (const Shape& shape : Shapes()) {
-    if (shape.name == name) return &shape;
+  for (const auto* shapes : {&Shapes(), &ServerShapes(), &SizedShapes()}) {
+    for (const Shape& shape : *shapes) {
+      if (shape.name == name) return &shape;
+    }
   }
   return absl::InvalidArgumentError(
       absl::StrCat("unknown shape '", ToAbsl(name), "'"));

@@ -37,9 +37,10 @@ struct Shape {
   ShapeSettings settings = {};
   size_t partitions = 1;                      // The number of its databases.
   uint64_t cache_size = uint64_t{128} << 20;  // Of all block caches together.
-  // How many real records it loads at scale 1. Only the shapes whose disk space
-  // is checked beforehand have this.
+  // How many records it loads at scale 1. Only the shapes whose disk space is
+  // checked beforehand have this.
   uint64_t loaded_records = 0;
+  uint64_t record_bytes = 0;  // Of a key and its value, if it has no source.
 };
 
 // The shapes of the part `shapes`.
@@ -49,15 +50,19 @@ std::vector<std::string> ShapeNames();
 // The shape of the part `sizes`.
 const Shape& ProfilesShape();
 
+// The shapes of the part `sized`, one for each size of values.
+const std::vector<Shape>& SizedShapes();
+
 // The settings of the part `ycsb`. Its phases are workloads of lissom_bench.
 const Shape& YcsbShape();
 
 // Returns about how many bytes of keys and values the shape loads.
-// Requires: shape.loaded_records is set.
-uint64_t LoadedBytes(const Shape& shape, const RealData& records, double scale);
+// Requires: shape.loaded_records is set, and `records` is null only if the
+// shape has no source.
+uint64_t LoadedBytes(const Shape& shape, const RealData* records, double scale);
 
-// Also finds `profiles`, `ycsb`, and the shapes of the parts `deep` and `cold`.
-// kInvalidArgument: there is no such shape.
+// Also finds `profiles`, `ycsb`, and the shapes of the parts `deep`, `cold` and
+// `sized`. kInvalidArgument: there is no such shape.
 absl::StatusOr<const Shape*> FindShape(std::string_view name);
 
 // Returns count * scale, but at least 1.

@@ -21,6 +21,7 @@ GROUPS = {
     "sizes": "Real records at three sizes",
     "tails": "The load before the fixed rate",
     "ycsb": "YCSB",
+    "sized": "Values of 1 to 10 KB that do not compress",
     "large": "Large values",
     "features": "Transactions, ingestion and backups",
     "beyond": "Data larger than memory",

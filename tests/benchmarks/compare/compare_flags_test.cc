@@ -110,7 +110,8 @@ TEST(CompareFlags, TheQuickComparisonHasTheServerPartsOnlyByName) {
     return PlanOf(*ParseCompareFlags(arguments)).server_parts;
   };
   for (const Arguments& mode : {Arguments{}, {"--ci"}, {"--full"}}) {
-    EXPECT_EQ(parts(mode), (Arguments{"deep", "cold", "writers", "ycsb"}));
+    EXPECT_EQ(parts(mode),
+              (Arguments{"deep", "cold", "writers", "ycsb", "sized"}));
   }
   EXPECT_EQ(parts({"--quick"}), Arguments{});
   EXPECT_EQ(parts({"--parts=shapes"}), Arguments{});
@@ -192,7 +193,7 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,local_latency,transactions,uncached,real,shapes,"
-      "deep,cold,writers,ycsb,sustained,large,beyond,"
+      "deep,cold,writers,ycsb,sized,sustained,large,beyond,"
       "features,sizes,tails";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},

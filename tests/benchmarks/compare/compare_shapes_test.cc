@@ -1,5 +1,5 @@
-// The parts `shapes`, `deep`, `cold`, `sizes` and `tails` at a tiny scale, on
-// sources made by the test.
+// The parts `shapes`, `deep`, `cold`, `sized`, `sizes` and `tails` at a tiny
+// scale, on sources made by the test.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -219,6 +219,46 @@ TEST_F(CompareShapesTest, TheDeepTreeHasItsSpeedsAndTheBytesOfEachPass) {
     EXPECT_THAT(text, testing::Not(HasSubstr("All shapes")));
   }
   EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, SizedValuesDoNotCompressAndAreOverwrittenThreeTimes) {
+  ASSERT_OK(RunServerPart("sized"));
+  ASSERT_EQ(CellsOf(result_, "sized").size(), 15u);
+  for (const uint64_t kilobytes : {1, 4, 10}) {
+    SCOPED_TRACE(kilobytes);
+    const auto sample = [&](const char* phase) {
+      return FindCell(result_, absl::StrCat("sized_", kilobytes, "kb_", phase))
+          ->samples[0];
+    };
+    const uint64_t values = 1000 / kilobytes;
+    EXPECT_EQ(sample("load").operations, values);
+    EXPECT_EQ(sample("gets").found, values / 2);
+    EXPECT_GT(sample("ranges").found, values / 2);
+    EXPECT_EQ(sample("scan").found, values);
+    EXPECT_EQ(sample("overwrite").operations, 3 * values);
+  }
+  ASSERT_EQ(result_.amplifications.size(), 12u);
+  for (const Amplification& pass : result_.amplifications) {
+    SCOPED_TRACE(pass.engine + " " + pass.cell);
+    EXPECT_NEAR(pass.live_bytes, 1e6, 2e4);
+    EXPECT_EQ(pass.put_bytes,
+              pass.live_bytes * (pass.cell.ends_with("_load") ? 1 : 3));
+    EXPECT_GT(pass.written_bytes, pass.put_bytes);
+    EXPECT_GT(pass.disk_bytes, 0.9 * pass.live_bytes);
+  }
+  EXPECT_EQ(result_.server_bytes.size(), 6u);
+  EXPECT_THAT(ToMarkdown(result_),
+              HasSubstr("### Values of 1 to 10 KB that do not compress"));
+  EXPECT_TRUE(std::filesystem::is_empty(work_.path()));
+}
+
+TEST_F(CompareShapesTest, SizedValuesWithoutFreeDiskStartNoEngine) {
+  plan_.shape_scale = 1e6;
+  Bench bench(plan_, sources_.path() + "/absent", work_.path());
+  Voice voice(/*quiet=*/true);
+  ASSERT_OK(CompareServerShape("sized", bench, voice, &result_));
+  EXPECT_THAT(result_.notes,
+              testing::Contains(HasSubstr("of free disk")).Times(3));
 }
 
 TEST_F(CompareShapesTest, ColdReadsFindTheirKeysAndAreMeasuredByWallTime) {
