@@ -8,16 +8,14 @@ endif()
 
 # The results, and the reports made from them. Needs no engine.
 lissom_library(compare_result
-  COLD draw.cc machine.cc merge.cc processes.cc protocol.cc result.cc result_json.cc
-       shape_summary.cc statistics.cc summary.cc summary_json.cc terminal_report.cc
-       volume_summary.cc
+  COLD machine.cc merge.cc processes.cc protocol.cc reports.cc result.cc result_json.cc
+       shape_summary.cc statistics.cc summary.cc terminal_report.cc volume_summary.cc
   DEPS lissom::util lissom::child_process lissom::terminal absl::status absl::statusor
        absl::strings absl::str_format absl::time)
 # Only this source has the checkout's path, so that ccache can share the others.
-set_source_files_properties(draw.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-set_property(SOURCE draw.cc APPEND PROPERTY COMPILE_DEFINITIONS
-  LISSOM_PYTHON="${Python3_EXECUTABLE}"
-  LISSOM_REPORT_PROGRAM="${CMAKE_CURRENT_SOURCE_DIR}/report/report.py")
+set_source_files_properties(reports.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+set_property(SOURCE reports.cc APPEND PROPERTY COMPILE_DEFINITIONS
+  LISSOM_PYTHON="${Python3_EXECUTABLE}" LISSOM_REPORT="${CMAKE_CURRENT_SOURCE_DIR}/report/report.py")
 
 # An adapter for each engine, so that the same workloads run on all of them.
 lissom_library(compare_engines

@@ -22,13 +22,12 @@
 #include "benchmarks/compare/child.h"
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/compare_flags.h"
-#include "benchmarks/compare/draw.h"
 #include "benchmarks/compare/host.h"
 #include "benchmarks/compare/interrupt.h"
 #include "benchmarks/compare/merge.h"
+#include "benchmarks/compare/reports.h"
 #include "benchmarks/compare/result.h"
 #include "benchmarks/compare/summary.h"
-#include "benchmarks/compare/terminal_report.h"
 #include "util/status_macros.h"
 
 namespace lissom::bench {

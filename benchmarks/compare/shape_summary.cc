@@ -74,9 +74,9 @@ std::string MicrosText(const Cell& cell, std::string_view engine) {
 ShapeTable TimeTable(const Result& result) {
   ShapeTable table{
       .title = "Wall time and CPU time",
-      .header = {"microseconds an operation", "wall: lissom", "wall: RocksDB",
-                 "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
-                 "CPU: speed ratio", "samples"}};
+      .rows = {{"microseconds an operation", "wall: lissom", "wall: RocksDB",
+                "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
+                "CPU: speed ratio", "samples"}}};
   for (const char* group :
        {"shapes", "sizes", "deep", "cold", "writers", "ycsb", "sized"}) {
     for (const Cell* cell : CellsOf(result, group)) {
@@ -143,12 +143,12 @@ Spread GeometricMean(const std::vector<RatioRow>& rows) {
 
 std::vector<ShapeTable> ShapeTables(const Result& result) {
   std::vector<ShapeTable> tables;
-  if (ShapeTable times = TimeTable(result); !times.rows.empty()) {
+  if (ShapeTable times = TimeTable(result); times.rows.size() > 1) {
     tables.push_back(std::move(times));
   }
   ShapeTable means{.title = "All shapes",
-                   .header = {"x RocksDB", "ratios", "geometric mean", "worst",
-                              "worst in", "min samples"}};
+                   .rows = {{"x RocksDB", "ratios", "geometric mean", "worst",
+                             "worst in", "min samples"}}};
   const std::vector<const Cell*> phases = CellsOf(result, "shapes");
   AddMeanRow("Speed by processor time", RatioRows(phases, kAnchor), Worst::kMin,
              means);
@@ -161,7 +161,7 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
   for (const ShapeFigure& figure : kShapeFigures) {
     ShapeTable table{
         .title = figure.title,
-        .header = {"shape", "lissom", "RocksDB", "x RocksDB", "samples"}};
+        .rows = {{"shape", "lissom", "RocksDB", "x RocksDB", "samples"}}};
     const std::vector<Cell> cells = CellsOfFigure(result.shape_bytes, figure);
     std::vector<const Cell*> pointers;
     for (const Cell& cell : cells) {
@@ -174,9 +174,9 @@ std::vector<ShapeTable> ShapeTables(const Result& result) {
       }
     }
     AddMeanRow(figure.title, RatioRows(pointers, kAnchor), Worst::kMax, means);
-    if (!table.rows.empty()) tables.push_back(std::move(table));
+    if (table.rows.size() > 1) tables.push_back(std::move(table));
   }
-  if (!means.rows.empty()) tables.push_back(std::move(means));
+  if (means.rows.size() > 1) tables.push_back(std::move(means));
   return tables;
 }
 

@@ -19,8 +19,7 @@ inline constexpr char kByProcessorTime[] = " (processor time)";
 
 struct ShapeTable {
   std::string title;
-  std::vector<std::string> header;
-  std::vector<std::vector<std::string>> rows = {};  // As long as the header.
+  std::vector<std::vector<std::string>> rows;  // The first is the header.
 };
 
 // Returns a table with the wall time and the CPU time of each phase, a table

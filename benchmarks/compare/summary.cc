@@ -70,13 +70,10 @@ bool IsPublishable(const Result& result) {
          !result.checks_on;
 }
 
-bool IsPeer(std::string_view engine) {
-  return engine != kOurs && engine != "null" &&
-         engine.find('-') == std::string_view::npos;
-}
+bool IsPeer(std::string_view engine) { return DisplayName(engine) != engine; }
 
 std::string DisplayName(std::string_view engine) {
-  for (const auto& [name, display_name] : kDisplayNames) {
+  for (const auto& [name, display_name] : kPeerNames) {
     if (engine == name) return std::string(display_name);
   }
   return std::string(engine);

@@ -32,8 +32,9 @@ bool IsPublishable(const Result& result);
 // which stand in tables only.
 bool IsPeer(std::string_view engine);
 
-inline constexpr std::pair<std::string_view, std::string_view> kDisplayNames[] =
-    {{"rocksdb", "RocksDB"}, {"leveldb", "LevelDB"}, {"lmdb", "LMDB"}};
+// The peers, with the names that the reports give them.
+inline constexpr std::pair<std::string_view, std::string_view> kPeerNames[] = {
+    {"rocksdb", "RocksDB"}, {"leveldb", "LevelDB"}, {"lmdb", "LMDB"}};
 // "RocksDB" for "rocksdb".
 std::string DisplayName(std::string_view engine);
 

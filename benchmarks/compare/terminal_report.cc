@@ -1,5 +1,4 @@
-#include "benchmarks/compare/terminal_report.h"
-
+// A result as tables for the terminal.
 #include <cstddef>
 #include <string>
 #include <utility>
@@ -7,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "benchmarks/compare/reports.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "benchmarks/compare/volume_summary.h"
@@ -62,14 +62,12 @@ std::string RealText(const Result& result) {
   return table.ToString();
 }
 
-std::string ShapesText(const Result& result) {
-  std::string text;
-  for (const ShapeTable& shapes : ShapeTables(result)) {
-    tools::Table table(shapes.header);
-    for (const std::vector<std::string>& row : shapes.rows) table.AddRow(row);
-    absl::StrAppend(&text, shapes.title, "\n", table.ToString());
-  }
-  return text;
+// The first row is the header. Empty if there are no rows.
+std::string RowsText(const std::vector<std::vector<std::string>>& rows) {
+  if (rows.empty()) return "";
+  tools::Table table(rows.front());
+  for (size_t y = 1; y < rows.size(); ++y) table.AddRow(rows[y]);
+  return table.ToString();
 }
 
 std::string LatencyText(const Result& result) {
@@ -90,14 +88,6 @@ std::string LatencyText(const Result& result) {
     }
   }
   return table.ToString() + warnings;
-}
-
-std::string VolumeText(const Result& result) {
-  const std::vector<std::vector<std::string>> rows = VolumeRows(result);
-  if (rows.empty()) return "";
-  tools::Table table(rows.front());
-  for (size_t y = 1; y < rows.size(); ++y) table.AddRow(rows[y]);
-  return table.ToString();
 }
 
 }  // namespace
@@ -126,8 +116,11 @@ std::string ToText(const Result& result) {
     }
     table.AddRow(std::move(row));
   }
-  return table.ToString() + RealText(result) + ShapesText(result) +
-         LatencyText(result) + VolumeText(result);
+  std::string text = table.ToString() + RealText(result);
+  for (const ShapeTable& shapes : ShapeTables(result)) {
+    absl::StrAppend(&text, shapes.title, "\n", RowsText(shapes.rows));
+  }
+  return text + LatencyText(result) + RowsText(VolumeRows(result));
 }
 
 }  // namespace lissom::bench

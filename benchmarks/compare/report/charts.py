@@ -95,15 +95,22 @@ def tick_text(value: float, _position: int) -> str:
 
 
 class Picture:
-    """A column of texts and charts. `y` is its height so far, in pixels."""
+    """A column of texts and charts. `y` is its height so far, in pixels.
 
-    def __init__(self, title: str, width: int = 400) -> None:
+    It is a file with its own title and background if `alone`, and otherwise an
+    element of a page that has STYLE.
+    """
+
+    def __init__(self, title: str, alone: bool = False, width: int = 400):
+        self.alone = alone
         self.title = title  # What a screen reader says.
         self.width = width
         self.y = 0.0
         # The figure has one pixel, so that its coordinates are pixels too.
         # Everything is drawn below it, and `svg` selects that area.
         self.figure = Figure(figsize=(1 / 72, 1 / 72), dpi=72, frameon=False)
+        if alone:
+            self.heading(title, "large")
 
     def text(self, x: float, down: float, text: str, style: str = "plain",
              align: str = "left") -> None:
@@ -173,9 +180,6 @@ class Picture:
         for row, ratio in enumerate(ratios):
             y = row * row_height + middle
             axes.barh(y, ratio["median"], 15, color=ENGINES[OURS].light)
-            if "lower" in ratio:
-                axes.barh(y, ratio["upper"] - ratio["lower"], 15, alpha=0.28,
-                          left=ratio["lower"], color=INK.light)
             axes.plot([ratio["least"], ratio["most"]], [y, y], INK.light)
             axes.plot([1, 1], [y - 10, y + 10], INK.light)
         return axes
@@ -186,7 +190,9 @@ class Picture:
                                [ratio for _, ratio in rows], 46, 32)
         axes.xaxis.set_major_locator(matplotlib.ticker.AutoLocator())
         axes.xaxis.set_major_formatter("{x:g}×")
-        for label, ratio in rows:
+        for row, (label, ratio) in enumerate(rows):
+            axes.barh(46 * row + 32, ratio["upper"] - ratio["lower"], 15,
+                      left=ratio["lower"], color=INK.light, alpha=0.28)
             self.text(10, 17, label + (" *" if ratio["disturbed"] else ""))
             self.text(self.width, 17, f"{ratio_text(ratio['median'])} "
                       f"({ratio_number(ratio['least'])} – "
@@ -234,13 +240,8 @@ class Picture:
         self.y += 230
         self.text(self.width - 12, -6, x_label, "dim", "right")
 
-    def svg(self, alone: bool = False) -> str:
-        """Returns an element of a page that has STYLE, or a file if `alone`.
-
-        A file has its own background, because the theme of the page that
-        shows it need not be the reader's.
-        """
-        margin = 12 if alone else 0
+    def svg(self) -> str:
+        margin = 12 if self.alone else 0
         width, height = self.width + 2 * margin, max(self.y, 1) + 2 * margin
         for artist in self.figure.findobj():
             artist.set_clip_on(False)
@@ -255,8 +256,9 @@ class Picture:
         start = ('<svg xmlns="http://www.w3.org/2000/svg" class="chart" '
                  f'viewBox="0 0 {width} {height:g}" role="img" '
                  f'aria-label="{html.escape(printable(self.title))}"')
-        if not alone:
+        if not self.alone:
             return f"{start}>\n{body}"
+        # The theme of the page that shows a file need not be the reader's.
         return (f'{start} width="{1.25 * width:g}" height="{1.25 * height:g}">'
                 f'\n<style>{STYLE}</style>\n<rect width="100%" height="100%" '
                 f'style="fill: {PAPER.light}; stroke: {GRID.light}"/>\n{body}')

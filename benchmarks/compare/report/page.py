@@ -5,8 +5,7 @@ from pathlib import Path
 import jinja2
 
 from charts import STYLE, Bar, Lines, Picture
-from summary import (ANCHOR, GROUPS, Json, anchor_ratio, cells_of,
-                     display_name, ratio_text)
+from summary import ANCHOR, GROUPS, Json, anchor_ratio, cells_of, ratio_text
 
 CPU_CHARTS = {
     "Processor time a write": ["write"],
@@ -75,19 +74,22 @@ def latency_charts(summary: Json) -> Charts:
                                  f"Done: {done}.", *operation["warnings"]])
 
 
+def figure_bars(figures: list[Json], unit: str = "") -> list[Bar]:
+    """Labels a bar with its ratio to RocksDB, if the figure has one."""
+    return [Bar(row["label"], row["engine"], row["value"],
+                f"{row['ratio']:.2f}×"
+                if row.get("ratio") and row["engine"] != ANCHOR
+                else row["text"] + unit) for row in figures]
+
+
 def amplification_charts(summary: Json) -> Charts:
-    for figure, title in (("write", "Bytes written a byte put"),
-                          ("space", "Bytes on disk a live byte")):
-        yield from bar_chart(title, [
-            Bar(row["title"], row["engine"], row[figure], f"{row[figure]:.2f}")
-            for row in summary["amplifications"]])
+    for member, title in (("written", "Bytes written a byte put"),
+                          ("on_disk", "Bytes on disk a live byte")):
+        yield from bar_chart(title, figure_bars(summary[member]))
 
 
 def size_charts(summary: Json) -> Charts:
-    return bar_chart("Compacted tables", [
-        Bar(row["data"], row["engine"], row["bytes"],
-            f"{row['ratio']:.2f}×" if row["ratio"] and row["engine"] != ANCHOR
-            else row["text"]) for row in summary["table_sizes"]])
+    return bar_chart("Compacted tables", figure_bars(summary["table_sizes"]))
 
 
 def cost_charts(summary: Json) -> Charts:
@@ -99,12 +101,10 @@ def cost_charts(summary: Json) -> Charts:
             for engine, figures in cell["engines"].items() if engine != "null"
         ], "User and system, background threads included. Each group has a "
             "scale of its own.", scale_each=True)
-    yield from bar_chart("Peak memory of the process", [
-        Bar("Writing" if row["phase"] == "write" else "Reading, cache warm",
-            row["engine"], row["bytes"], row["text"])
-        for row in summary["memory"]
-    ], "Resident at its highest. The cache may be as large for each; files "
-        "that are mapped count as memory.")
+    yield from bar_chart(
+        "Peak memory of the process", figure_bars(summary["memory"], " MiB"),
+        "Resident at its highest, with a warm cache for the reads. The cache "
+        "may be as large for each; files that are mapped count as memory.")
 
 
 def html(summary: Json) -> str:
@@ -118,5 +118,5 @@ def html(summary: Json) -> str:
     return environment.get_template("page.html").render(
         summary | charts, chart_style=STYLE, anchor_ratio=anchor_ratio,
         ratio_text=ratio_text,
-        peers=[display_name(summary, engine)
-               for engine in summary["measured_peers"]])
+        peers=[name for engine, name in summary["peer_names"].items()
+               if engine in summary["measured_engines"]])

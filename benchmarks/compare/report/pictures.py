@@ -24,18 +24,12 @@ PLAIN_NAMES = {
 }
 
 
-def begin(title: str, width: int = 400) -> Picture:
-    picture = Picture(title, width)
-    picture.heading(title, "large")
-    return picture
-
-
 def finish(picture: Picture, summary: Json) -> str:
     rocksdb = "".join(f"RocksDB {facts['version']}; " for facts
                       in summary["engines"] if facts["engine"] == ANCHOR)
     picture.paragraph(f"{rocksdb}{summary['machine']['cores']} processors; "
                       f"{summary['date'][:10]}.")
-    return picture.svg(alone=True)
+    return picture.svg()
 
 
 def draw_ratios(picture: Picture, title: str, method: str, rows: list[Json],
@@ -47,10 +41,7 @@ def draw_ratios(picture: Picture, title: str, method: str, rows: list[Json],
     picture.heading(title)
     picture.paragraph(method)
     picture.y += 20
-    # So few pairs have no meaningful quartiles.
-    axes = picture.ratio_axes(bars_left, bars_right, [
-        {key: row[key] for key in ("least", "median", "most")}
-        for row in rows], 20, 10)
+    axes = picture.ratio_axes(bars_left, bars_right, rows, 20, 10)
     one = axes.transData.transform((1, 0))[0]
     picture.text(one + 4, -5, "RocksDB = 1", "dim", "right")
     picture.text(ratios_right, -5, "ratio", "dim", "right")
@@ -68,7 +59,8 @@ def draw_ratios(picture: Picture, title: str, method: str, rows: list[Json],
 
 def headline(summary: Json) -> str:
     """Draws the main ratios to the better RocksDB, and the Java jobs."""
-    picture = begin("Speed, in multiples of RocksDB's", 376)
+    picture = Picture("Speed, in multiples of RocksDB's", alone=True,
+                      width=376)
     if not summary["publishable"]:
         kind = "debug" if summary["checks_on"] else summary["mode"]
         picture.paragraph(f"Do not quote this {kind} run.")
@@ -116,7 +108,7 @@ def latency(summary: Json) -> str:
                   if f"{part}_{name}" in summary["latencies"]}
     if "Gets" not in operations:
         return ""
-    picture = begin("Latency at a fixed rate")
+    picture = Picture("Latency at a fixed rate", alone=True)
     for calls, operation in operations.items():
         picture.heading(f"{calls} at {operation['curves'][0]['rate']}")
         picture.plot({curve["engine"]: (
@@ -143,7 +135,7 @@ def growth(summary: Json) -> str:
     """Draws the part `sizes`. Empty if it was not measured."""
     if not summary["growth"]:
         return ""
-    picture = begin("As a database grows")
+    picture = Picture("As a database grows", alone=True)
     for cell, title in (
             ("load", "Loading: puts a second"),
             ("mixed", "Mixed work: Gets and puts a second"),

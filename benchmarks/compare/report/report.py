@@ -1,9 +1,9 @@
 """Prints one report of a comparison.
 
-Usage: report.py html|markdown|headline|latency|growth < SUMMARY
+Usage: report.py html|markdown|headline|latency|growth SUMMARY
 
 lissom_compare runs this program, and its flag --summary writes the same input.
-The summary has all medians and ratios; ../summary_json.cc describes it.
+The summary has all medians and ratios; ../reports.cc describes it.
 """
 import json
 import sys
@@ -24,5 +24,5 @@ def report(output: str, summary: Json) -> str:
 
 
 if __name__ == "__main__":
-    text = report(sys.argv[1], json.load(sys.stdin.buffer))
-    sys.stdout.buffer.write(text.encode())
+    with open(sys.argv[2], "rb") as file:
+        sys.stdout.buffer.write(report(sys.argv[1], json.load(file)).encode())

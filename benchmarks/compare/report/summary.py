@@ -53,7 +53,7 @@ def variant_text(engine: str) -> str:
 def display_name(summary: Json, engine: str) -> str:
     """Returns "RocksDB (tuned)" for "rocksdb-tuned"."""
     base = engine.partition("-")[0]
-    return str(summary["display_names"].get(base, base)) + variant_text(engine)
+    return str(summary["peer_names"].get(base, base)) + variant_text(engine)
 
 
 def ratio_number(ratio: float) -> str:

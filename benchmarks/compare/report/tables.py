@@ -47,11 +47,12 @@ def table(heading: str, corner: str, fields: Iterable[Field]) -> str:
                      f"|{'---|' * (1 + len(columns))}\n{body}\n")
 
 
-def terminal_table(heading: str, corner: str, rows: list[list[str]]) -> str:
+def terminal_table(heading: str, rows: list[list[str]]) -> str:
     """Gives a table of the terminal the signs of the other tables."""
-    return table(heading, corner, (
-        (row[0], re.sub("^x ", "÷ ", column), text.replace(" - ", "–"))
-        for row in rows[1:] for column, text in zip(rows[0][1:], row[1:])))
+    header = [re.sub("^x ", "÷ ", title) for title in rows[0]]
+    return table(heading, header[0], (
+        (row[0], column, text.replace(" - ", "–"))
+        for row in rows[1:] for column, text in zip(header[1:], row[1:])))
 
 
 def spread_text(spread: Json) -> str:
@@ -77,7 +78,7 @@ def readme_fields(summary: Json) -> Iterator[Field]:
     columns = {}
     for facts in summary["engines"]:
         engine, version = facts["engine"], facts["version"].split(",")[0]
-        if facts["is_peer"]:
+        if engine in summary["peer_names"]:
             columns[engine] = f"{display_name(summary, engine)} {version}"
         elif engine in (OURS, "rocksdb-tuned"):
             columns[engine] = display_name(summary, engine)
@@ -107,7 +108,8 @@ def conditions(summary: Json) -> str:
         "a figure without an undisturbed sample. Ratios below 1 are bold, and "
         "n is the number of samples.")
     items = [f"{display_name(summary, facts['engine'])} {facts['version']}."
-             for facts in summary["engines"] if facts["is_peer"]]
+             for facts in summary["engines"]
+             if facts["engine"] in summary["peer_names"]]
     return (f"## For docs/performance.md\n\n{text}\n\n" + "".join(
         f"- {escape(item)}\n" for item in items + summary["notes"]) + "\n")
 
@@ -143,7 +145,8 @@ def speed_tables(summary: Json) -> Iterator[str]:
 
 def latency_tables(summary: Json) -> Iterator[str]:
     volume, operations = summary["volume_table"], summary["latencies"].values()
-    yield terminal_table(f"### {volume['title']}", "figure", volume["rows"])
+    if volume["rows"]:
+        yield terminal_table(f"### {volume['title']}", volume["rows"])
     yield table("### Latency", "microseconds", (
         (f"{operation['title']}, {curve['rate']}: "
          + display_name(summary, curve["engine"]) + asterisk(curve),
@@ -157,29 +160,20 @@ def latency_tables(summary: Json) -> Iterator[str]:
 
 
 def byte_tables(summary: Json) -> Iterator[str]:
-    for figure, heading, corner in (
-            ("write_text", "Bytes written", "for each byte put, with the log"),
-            ("space_text", "Bytes on disk", "for each live byte")):
+    for member, heading, corner in (
+            ("written", "Bytes written", "for each byte put, with the log"),
+            ("on_disk", "Bytes on disk", "for each live byte"),
+            ("table_sizes", "Compacted tables", "bytes (÷ RocksDB's), n=1"),
+            ("memory", "Memory", "MiB at the peak")):
         yield table(f"### {heading}", corner, (
-            (row["title"], display_name(summary, row["engine"]),
-             f"{row[figure]} (n={row['samples']})")
-            for row in summary["amplifications"]))
-    yield table("### Compacted tables", "bytes (÷ RocksDB's), n=1", (
-        (row["data"], display_name(summary, row["engine"]),
-         row["text_with_ratio"]) for row in summary["table_sizes"]))
-    yield table("### Memory", "MiB at the peak", (
-        ("Writing" if row["phase"] == "write" else "Reading",
-         display_name(summary, row["engine"]),
-         f"{row['mebibytes']} (n={row['samples']})")
-        for row in summary["memory"]))
-
-
-def shape_tables(summary: Json) -> Iterator[str]:
+            (row["label"], display_name(summary, row["engine"]),
+             f"{row['text']} ({row['ratio']:.2f})" if row.get("ratio")
+             else f"{row['text']} (n={row['samples']})")
+            for row in summary[member]))
     if summary["shape_tables"]:
         yield "### Times, bytes and means of the workloads\n\n"
     for shapes in summary["shape_tables"]:
-        corner = re.sub("^x ", "÷ ", shapes["rows"][0][0])
-        yield terminal_table(f"#### {shapes['title']}", corner, shapes["rows"])
+        yield terminal_table(f"#### {shapes['title']}", shapes["rows"])
 
 
 def markdown(summary: Json) -> str:
@@ -191,4 +185,4 @@ def markdown(summary: Json) -> str:
         table("## For README.md", "operations a second",
               readme_fields(summary)),
         conditions(summary), *speed_tables(summary), *latency_tables(summary),
-        *byte_tables(summary), *shape_tables(summary)])
+        *byte_tables(summary)])

@@ -1,5 +1,3 @@
-#include "benchmarks/compare/terminal_report.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -9,6 +7,7 @@
 #include <iterator>
 #include <string>
 
+#include "benchmarks/compare/reports.h"
 #include "benchmarks/compare/result.h"
 #include "benchmarks/compare/summary.h"
 

@@ -1,17 +1,21 @@
-// The summary that the Python program in the folder `report` reads.
+#include "benchmarks/compare/reports.h"
+
 #include <algorithm>
+#include <cerrno>
 #include <cstddef>
-#include <cstdint>
+#include <cstdio>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "benchmarks/compare/draw.h"
 #include "benchmarks/compare/json_fields.h"
 #include "benchmarks/compare/shape_summary.h"
 #include "benchmarks/compare/summary.h"
 #include "benchmarks/compare/volume_summary.h"
+#include "src/tools/child_process.h"
+#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::bench {
@@ -77,6 +81,7 @@ void AddMeanJson(std::string_view name, const std::vector<const Cell*>& cells,
   Json mean = RatioJson(GeometricMean(rows),
                         std::ranges::any_of(rows, &RatioRow::disturbed));
   mean["name"] = name;
+  mean["first_cell"] = cells.front()->id;
   mean["has_tuned_pair"] = std::ranges::all_of(
       cells, [](const Cell* cell) { return HasTunedPair(*cell); });
   means.push_back(mean);
@@ -102,17 +107,6 @@ Json ShapeMeansJson(const Result& result) {
     first = end;
   }
   return means;
-}
-
-Json HeadlineCellsJson(const Result& result) {
-  Json rows = Json::array();
-  for (const HeadlineCell& row : kHeadlineCells) {
-    const Cell* cell = FindCell(result, row.cell);
-    if (cell == nullptr || BetterRatioRows({cell}).empty()) continue;
-    AddMeanJson(row.words, {cell}, rows);
-    rows.back()["cell"] = row.cell;
-  }
-  return rows;
 }
 
 Json CurveJson(const LatencyCurve& curve) {
@@ -146,18 +140,25 @@ Json LatenciesJson(const Result& result) {
   return operations;
 }
 
-Json AmplificationsJson(const Result& result) {
+// An engine's figure is a bar on the page, and a field of a Markdown table.
+Json FigureJson(const std::string& label, const std::string& engine,
+                double value, size_t samples, const std::string& text) {
+  return {{"label", label},
+          {"engine", engine},
+          {"value", value},
+          {"samples", samples},
+          {"text", text}};
+}
+
+Json AmplificationsJson(const Result& result,
+                        double AmplificationSummary::*figure) {
   Json rows = Json::array();
   for (const std::string& id : AmplifiedCells(result)) {
     const Cell* cell = FindCell(result, id);
     for (const AmplificationSummary& sum : AmplificationsOf(result, id)) {
-      rows.push_back({{"title", cell == nullptr ? id : cell->title},
-                      {"engine", sum.engine},
-                      {"samples", sum.samples},
-                      {"write", sum.write},
-                      {"write_text", ThreeDigits(sum.write)},
-                      {"space", sum.space},
-                      {"space_text", ThreeDigits(sum.space)}});
+      rows.push_back(FigureJson(cell == nullptr ? id : cell->title, sum.engine,
+                                sum.*figure, sum.samples,
+                                ThreeDigits(sum.*figure)));
     }
   }
   return rows;
@@ -166,30 +167,25 @@ Json AmplificationsJson(const Result& result) {
 Json TableSizesJson(const Result& result) {
   Json rows = Json::array();
   for (const TableSize& size : result.table_sizes) {
-    const double ratio = SizeRatioOf(result, size);
-    rows.push_back({{"data", size.data},
-                    {"is_json_rows", size.data == kJsonRows},
-                    {"engine", size.engine},
-                    {"bytes", size.table_bytes},
-                    {"ratio", ratio},
-                    {"text", SizeText(size)},
-                    {"text_with_ratio", SizeText(size, ratio)}});
+    const auto bytes = static_cast<double>(size.table_bytes);
+    rows.push_back(
+        FigureJson(size.data, size.engine, bytes, 1, SizeText(size)));
+    rows.back()["ratio"] = SizeRatioOf(result, size);
+    rows.back()["is_json_rows"] = size.data == kJsonRows;
   }
   return rows;
 }
 
 Json MemoryJson(const Result& result) {
   Json rows = Json::array();
-  for (const char* phase : {"write", "read"}) {
+  for (const std::string_view phase : {"write", "read"}) {
     for (const std::string& engine : EnginesIn(result)) {
       const Spread peak = PeakMemoryOf(result, engine, phase);
       if (peak.median == 0) continue;
-      rows.push_back({{"phase", phase},
-                      {"engine", engine},
-                      {"samples", peak.count},
-                      {"bytes", peak.median},
-                      {"text", BytesText(static_cast<uint64_t>(peak.median))},
-                      {"mebibytes", ThreeDigits(peak.median / (1 << 20))}});
+      const double mebibytes = peak.median / (1 << 20);
+      rows.push_back(FigureJson(phase == "write" ? "Writing" : "Reading",
+                                engine, mebibytes, peak.count,
+                                ThreeDigits(mebibytes)));
     }
   }
   return rows;
@@ -230,25 +226,24 @@ std::string ToSummaryJson(const Result& result) {
   json["slices"] = Slices(result);
   json["slices_thrown_away"] = SlicesThrownAway(result);
   json["machine"]["memory_text"] = BytesText(result.machine.memory_bytes);
-  for (const auto& [engine, name] : kDisplayNames) {
-    json["display_names"][std::string(engine)] = name;
+  for (const auto& [engine, name] : kPeerNames) {
+    json["peer_names"][std::string(engine)] = name;
   }
   json["measured_engines"] = EnginesIn(result);
-  json["measured_peers"] = Json::array();
-  for (const std::string& engine : EnginesIn(result)) {
-    if (IsPeer(engine)) json["measured_peers"].push_back(engine);
-  }
-  for (Json& facts : json["engines"]) {
-    facts["is_peer"] = IsPeer(facts["engine"].get<std::string>());
-  }
   json["cells"] = Json::object();
   for (const Cell& cell : result.cells) {
     if (!cell.samples.empty()) json["cells"][cell.id] = CellJson(cell);
   }
   json["shape_means"] = ShapeMeansJson(result);
-  json["headline_cells"] = HeadlineCellsJson(result);
+  Json& headline = json["headline_cells"] = Json::array();
+  for (const HeadlineCell& row : kHeadlineCells) {
+    const Cell* cell = FindCell(result, row.cell);
+    if (cell != nullptr) AddMeanJson(row.words, {cell}, headline);
+  }
   json["latencies"] = LatenciesJson(result);
-  json["amplifications"] = AmplificationsJson(result);
+  json.erase("amplifications");
+  json["written"] = AmplificationsJson(result, &AmplificationSummary::write);
+  json["on_disk"] = AmplificationsJson(result, &AmplificationSummary::space);
   json["table_sizes"] = TableSizesJson(result);
   json["memory"] = MemoryJson(result);
   json["growth"] = GrowthJson(result);
@@ -256,12 +251,28 @@ std::string ToSummaryJson(const Result& result) {
   json["volume_table"] = {{"title", kVolumeTitle},
                           {"rows", VolumeRows(result)}};
   json["shape_tables"] = Json::array();
-  for (ShapeTable& table : ShapeTables(result)) {
-    table.rows.insert(table.rows.begin(), table.header);
-    json["shape_tables"].push_back(
-        {{"title", table.title}, {"rows", table.rows}});
+  for (const auto& [title, rows] : ShapeTables(result)) {
+    json["shape_tables"].push_back({{"title", title}, {"rows", rows}});
   }
   return Dump(json, 1) + "\n";
+}
+
+absl::StatusOr<std::string> Draw(const Result& result,
+                                 const std::string& output) {
+  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::tmpfile(), std::fclose);
+  if (file == nullptr ||
+      std::fputs(ToSummaryJson(result).c_str(), file.get()) == EOF ||
+      std::fflush(file.get()) != 0) {
+    return absl::ErrnoToStatus(errno, "writing a temporary file");
+  }
+  // The file has no name, but the child inherits its file descriptor.
+  const std::string path = absl::StrCat("/dev/fd/", fileno(file.get()));
+  LISSOM_ASSIGN_OR_RETURN(
+      const tools::ProgramResult python,
+      tools::RunProgram({LISSOM_PYTHON, "-B", LISSOM_REPORT, output, path}));
+  if (python.exit_code == 0) return python.output;
+  return absl::FailedPreconditionError(
+      LISSOM_REPORT " failed; it needs matplotlib and Jinja2");
 }
 
 }  // namespace lissom::bench

@@ -1,8 +1,8 @@
-// The page, the Markdown and the pictures of a result. The Python program in
-// the folder `report` lays them out. It computes no statistics: these reach it
-// in the summary, from the same functions that the terminal's tables use.
-#ifndef LISSOM_BENCHMARKS_COMPARE_DRAW_H_
-#define LISSOM_BENCHMARKS_COMPARE_DRAW_H_
+// The reports of a result. The Python program in the folder `report` lays out
+// the page, the Markdown and the pictures. It computes no statistics: these
+// reach it in the summary, from the functions that the terminal's tables use.
+#ifndef LISSOM_BENCHMARKS_COMPARE_REPORTS_H_
+#define LISSOM_BENCHMARKS_COMPARE_REPORTS_H_
 
 #include <string>
 
@@ -11,8 +11,11 @@
 
 namespace lissom::bench {
 
+// Returns the tables for the terminal.
+std::string ToText(const Result& result);
+
 // Returns the JSON of the result, with medians, ranges and ratios instead of
-// the raw samples. summary_json.cc describes its members.
+// the raw samples. reports.cc describes its members.
 std::string ToSummaryJson(const Result& result);
 
 // Runs the Python program from the source tree, and returns what it prints.
@@ -24,4 +27,4 @@ absl::StatusOr<std::string> Draw(const Result& result,
 
 }  // namespace lissom::bench
 
-#endif  // LISSOM_BENCHMARKS_COMPARE_DRAW_H_
+#endif  // LISSOM_BENCHMARKS_COMPARE_REPORTS_H_
