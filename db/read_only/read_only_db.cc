@@ -18,8 +18,6 @@
 #include "db/open/resources.h"
 #include "db/options/family_options.h"
 #include "db/read_only/read_only_checkpoint.h"
-#include "db/version/version_set.h"
-#include "lissom/status.h"
 #include "util/error.h"
 #include "util/guarded.h"
 #include "util/merge_operator.h"
