@@ -103,7 +103,8 @@ absl::Status Tuner::SetOptions(const Family& family, const Changes& changes) {
   // Logs that are kept for feeds may exceed a lower limit.
   if (changes.contains("max_space_bytes"))
     Quietly([this] { deps_.cleaner.DeleteObsoleteFiles(); });
-  return Save(When::kSoon);
+  Save(When::kSoon);
+  return absl::OkStatus();
 }
 
 void Tuner::ReadLimits(DBOptions& options) const {
@@ -201,7 +202,7 @@ void Tuner::NoteFamilies() {
     MutexLock lock(deps_.mu);
     is_copy_stale_ = true;
   }
-  Save(When::kSoon).IgnoreError();
+  Save(When::kSoon);
 }
 
 void Tuner::NoteRestart() {
@@ -211,7 +212,7 @@ void Tuner::NoteRestart() {
   });
 }
 
-absl::Status Tuner::Save(When when) {
+void Tuner::Save(When when) {
   constexpr size_t kFewFamilies = 16;
   // A listener that changes options must not run on this thread meanwhile.
   QueueScope scope;
@@ -219,14 +220,12 @@ absl::Status Tuner::Save(When when) {
   bool copies = false;
   {
     MutexLock lock(deps_.mu);
-    // A task of the executor must not wait for a thread that may need one.
-    if (is_saving_ && when == When::kNow) {
-      SetTimer();
-      return absl::OkStatus();
-    }
-    if (is_saving_)
+    if (is_saving_) {
+      // A task of the executor must not wait for a thread that may need one.
+      if (when == When::kNow) return SetTimer();
       deps_.state.Await([this]() LISSOM_DB_LOCKED { return !is_saving_; });
-    if (deps_.state.closing() && when != When::kAtClose) return ClosedError();
+    }
+    if (deps_.state.closing() && when != When::kAtClose) return;
     if (when == When::kSoon && deps_.families.all().size() - 1 > kFewFamilies) {
       SetTimer();
     } else {
@@ -243,10 +242,10 @@ absl::Status Tuner::Save(When when) {
     is_saving_ = false;
     deps_.state.SignalAll();
   }
-  if (status.ok() && copied.ok()) return status;
+  status.Update(copied);
+  if (status.ok()) return;
   LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
-             "could not save the options: ", status.ok() ? copied : status);
-  return status;
+             "could not save the options: ", status);
 }
 
 void Tuner::SetTimer() {
@@ -257,7 +256,7 @@ void Tuner::SetTimer() {
           MutexLock lock(deps_.mu);
           has_timer_ = false;
         }
-        SaveNow();
+        Save(When::kNow);
       });
 }
 

@@ -9,8 +9,8 @@
 //
 // A changed setting then goes into the manifest (db/options/saved_options.h),
 // and all options into their copy, the file OPTIONS. A failure of either step
-// is logged, and the next change, Resume and Close try again. Only a failure of
-// the first step fails the call, and the change stays in effect even then.
+// does not fail the call. It is logged, and the next change, Resume and Close
+// try again.
 //
 // The copy has a section for each column family, so writing it after each of n
 // changes would take n * n bytes. With more than 16 families, a timer therefore
@@ -53,8 +53,8 @@ class Tuner {
 
   // These throw no exception. SaveNow writes what is not saved yet, after Open
   // or Resume, and Close does the same while the manifest is still open.
-  void SaveNow() { Save(When::kNow).IgnoreError(); }
-  void Close() { Save(When::kAtClose).IgnoreError(); }
+  void SaveNow() { Save(When::kNow); }
+  void Close() { Save(When::kAtClose); }
   void NoteFamilies();  // A column family was created or dropped.
   void NoteRestart() LISSOM_DB_LOCKED;  // The error state is about to end.
 
@@ -71,7 +71,7 @@ class Tuner {
       const Family& family, const Changes& changes) const LISSOM_DB_LOCKED;
   // Throws no exception.
   void Apply(const Family& family, Options options) LISSOM_DB_LOCKED;
-  absl::Status Save(When when);  // Logs and returns the error of the manifest.
+  void Save(When when);
   void SetTimer() LISSOM_DB_LOCKED;
   // These two require that this thread has set is_saving_.
   absl::Status RecordSettings();

@@ -144,8 +144,8 @@ absl::Status VerifyBackups(Cli& cli, const BackupEngine& engine,
     if (!IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
     damage.Update(status);
     cli.out().Write(absl::StrCat(
-        info.id, "\t", status.ok() ? "ok" : "corrupt: " + MessageOf(status),
-        "\n"));
+        info.id, "\t",
+        status.ok() ? "no damage" : "damaged: " + MessageOf(status), "\n"));
   }
   return damage.ok() ? damage : cli.Shown(damage);
 }

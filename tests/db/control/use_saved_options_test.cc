@@ -238,11 +238,10 @@ TEST_P(EitherWay, TheManifestHasThemWhateverHappensToTheFile) {
 TEST_P(EitherWay, AChangeThatTheManifestRejectsIsSavedAfterResume) {
   const ColumnFamily carts = OpenWithCarts();
   files_->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
-  EXPECT_TRUE(absl::IsInternal(db_->SetOptions(carts, {{"ttl", "1h"}})));
+  Must(db_->SetOptions(carts, {{"ttl", "1h"}}));
   EXPECT_THAT(log_->text, HasSubstr("could not save the options"));
   EXPECT_FALSE(db_->Put({}, "ada", "").ok());
-  EXPECT_TRUE(absl::IsFailedPrecondition(
-      db_->SetOptions(carts, {{"block_size", "512"}})));
+  Must(db_->SetOptions(carts, {{"block_size", "512"}}));
   Must(db_->Resume());
   const auto saved = Must(ReadSavedOptions(*memory_, "/db"));
   Options restored;
@@ -254,23 +253,10 @@ TEST_P(EitherWay, AChangeThatTheManifestRejectsIsSavedAfterResume) {
   EXPECT_EQ(now.block_size, 512u);
 }
 
-TEST_P(EitherWay, SetOptionsFailsAsLongAsASettingIsNotSaved) {
-  Open();
-  files_->Arm({.op = FileOp::kSync, .path_contains = ".log"});
-  ASSERT_FALSE(db_->Put({.sync = true}, "ada", "").ok());
-  EXPECT_OK(db_->SetOptions({{"disable_auto_compactions", "true"}}));
-  for (int attempt = 0; attempt < 2; ++attempt) {
-    EXPECT_TRUE(absl::IsFailedPrecondition(db_->SetOptions({{"ttl", "1h"}})));
-  }
-  EXPECT_EQ(Must(db_->GetOptions()).ttl, absl::Hours(1));
-  Must(db_->Resume());
-  EXPECT_OK(db_->SetOptions({{"ttl", "1h"}}));
-}
-
 TEST_P(EitherWay, AFamilyMayBeDroppedBeforeItsChangeIsSaved) {
   const ColumnFamily carts = OpenWithCarts();
   files_->Arm({.op = FileOp::kSync, .path_contains = "MANIFEST"});
-  EXPECT_TRUE(absl::IsInternal(db_->SetOptions(carts, {{"ttl", "1h"}})));
+  Must(db_->SetOptions(carts, {{"ttl", "1h"}}));
   Must(db_->Resume());
   Must(db_->DropColumnFamily(carts));
   EXPECT_OK(db_->Close());
