@@ -316,6 +316,25 @@ TEST_P(EitherWay, ARepairDoesNotTakeAnExpiryFromAnOutdatedFile) {
   EXPECT_EQ(HoursOfCarts(*db_), 0);
 }
 
+TEST_P(EitherWay, ARepairDoesNotTakeAnExpiryFromAnOutdatedManifest) {
+  OpenWithCarts();
+  db_.reset();
+  const std::string old_name =
+      db_on_disk::FilesWith(*memory_, "MANIFEST").at(0);
+  const std::string outdated = Must(memory_->GetBytes(old_name));
+  options_.column_families["carts"].expire_after = absl::InfiniteDuration();
+  Open();
+  db_.reset();
+  options_.column_families.clear();
+  const std::string name = db_on_disk::FilesWith(*memory_, "MANIFEST").at(0);
+  ASSERT_NE(name, old_name);
+  Must(memory_->Truncate(name, Must(memory_->GetBytes(name)).size() / 8));
+  Must(memory_->SetBytes(old_name, outdated));
+  ASSERT_TRUE(Must(DB::Repair(options_, "/db")).repaired);
+  Open();
+  EXPECT_EQ(HoursOfCarts(*db_), 0);
+}
+
 TEST_P(EitherWay, CheckpointsAndBackupsHaveThoseOfTheWriter) {
   OpenWithCarts();
   Must(db_->CreateColumnFamily({}, "secret"));
