@@ -133,7 +133,7 @@ std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
     retirement.emplace(DictionariesOf(deps.source));
   std::optional<Packing> packing = PackingOfLevel(deps, options, output_level);
   if (!packing.has_value()) return packing;
-  packing->saves_space = aim == CompactionAim::kNoGrowth;
+  packing->saves_space = aim >= CompactionAim::kNoGrowth;
   if (packing->known == nullptr) return packing;
   packing->known =
       aim == CompactionAim::kSmallTables ? nullptr : packing->known->Copy();

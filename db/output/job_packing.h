@@ -32,7 +32,7 @@ enum class CompactionAim : uint8_t {
   kSpeed,
   kSmallTables,  // It takes the time to make frames.
   kNoGrowth,     // Disk space is short.
-  kNoRemains,  // Nothing of deleted values may stay, not even in a dictionary.
+  kNoRemains,  // No growth, and nothing of deleted values in any dictionary.
 };
 std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,

@@ -76,6 +76,7 @@ TEST_F(JobPackingTest, FollowsTheAimOfACompaction) {
   EXPECT_EQ(OfCompaction(CompactionAim::kSmallTables).known, nullptr);
   EXPECT_EQ(OfFlush(source_).known->List().size(), 1u);
   EXPECT_EQ(OfCompaction(CompactionAim::kNoRemains).known, nullptr);
+  EXPECT_TRUE(OfCompaction(CompactionAim::kNoRemains).saves_space);
   EXPECT_TRUE(OfFlush(source_).known->List().empty());
 }
 
