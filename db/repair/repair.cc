@@ -294,14 +294,14 @@ class Repairer {
       LISSOM_RETURN_IF_ERROR(saved.status());
     saved_ = saved.value_or(SavedOptions());
     // The edits that are lost may have changed settings, which OPTIONS has too.
-    // But no edit changes ResultSettings, so if those differ, OPTIONS is older,
-    // unless the manifest is a leftover from before the newest one.
+    // But no edit changes ResultSettings, so if those differ, OPTIONS is older.
+    // With several manifests, however, the readable one may be a leftover.
     SavedOptions recorded;
     recorded.Adopt(state);
     for (VersionEdit::Family& family : state.families) {
       const std::string name = job_.NameOf(family.id);
-      if (family.settings.has_value() && saved_.Has(name) &&
-          (remains_.state.manifest_number < present_.manifests.back() ||
+      if (saved_.Has(name) &&
+          (present_.manifests.size() > 1 ||
            ResultSettings(saved_, name) == ResultSettings(recorded, name)))
         family.settings.reset();
     }
