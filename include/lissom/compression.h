@@ -17,10 +17,10 @@
 //   keeps the packed values that a compaction copies into it, if they save four
 //   times the space of their dictionaries.
 //
-// With Auto(), flushes and compactions compress a block or a value only if that
-// saves at least 25%, or 12.5% while disk space is short. After 64 blocks that
-// do not shrink, compression is attempted on only every seventh block, and
-// after 512 on every 61st, until one does shrink.
+// With Auto(), flushes and most compactions compress the data of a table only
+// if that saves at least 25%. After 64 blocks that do not shrink, compression
+// is attempted on only every seventh block, and after 512 on every 61st, until
+// one does shrink.
 //
 // Packed values up to 16 KiB are compressed with a dictionary that the tables
 // of a column family share. Larger values up to 256 KiB are packed with zstd.

@@ -498,8 +498,7 @@ class LISSOM_EXPORT DB final {
   // use_saved_options is set, or the family is not listed in
   // Options::column_families.
   // kInvalidArgument: a name is unknown, the option cannot be changed, or its
-  // value is invalid. Any other error of a writable database may mean that the
-  // change is in effect, but is not saved until writes resume (see Resume).
+  // value is invalid.
   absl::Status SetOptions(const std::map<std::string, std::string>& changes);
   absl::Status SetOptions(const ColumnFamily& family,
                           const std::map<std::string, std::string>& changes);
