@@ -32,7 +32,7 @@ enum class CompactionAim : uint8_t {
   kSpeed,
   kSmallTables,  // It takes the time to make frames.
   kNoGrowth,     // Disk space is short.
-  kNoRemains,  // No growth, and nothing of deleted values in any dictionary.
+  kNoRemains,    // No growth, and nothing of deleted values in any dictionary.
 };
 std::optional<Packing> PackingOfCompaction(const OutputDeps& deps,
                                            const ColumnFamilyOptions& options,
