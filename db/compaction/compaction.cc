@@ -89,7 +89,9 @@ std::string FlawOfStay(const CompactionPlan& plan) {
   if (plan.start_level > 0) return LeavesTables(plan) ? kLeavesTables : "";
   // The tables must be consecutive in age. Otherwise another table would have
   // sequences between those of the merged table.
-  if (std::ranges::search(plan.version->level(0), plan.inputs).empty() ||
+  const Version::Level& all = plan.version->level(0);
+  if (std::search(all.begin(), all.end(), plan.inputs.begin(),
+                  plan.inputs.end()) == all.end() ||
       (plan.inputs.size() < 2 && !plan.cuts.divide())) {
     return "merges tables that do not follow each other in age";
   }
