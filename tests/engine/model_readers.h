@@ -49,8 +49,9 @@ class ReaderSteps {
   void CatchUp() {
     Options options = db_.MakeOptions();
     // The follower must keep all tables open, because the writer removes them.
-    // The smallest cache has no room for the dictionaries of packed values.
-    if (db_.packs() && options.block_cache_size.has_value()) {
+    // The smallest cache has no room for the 200 tables of a long history, or
+    // for the dictionaries of packed values.
+    if (options.block_cache_size.has_value()) {
       options.block_cache_size =
           std::max(*options.block_cache_size, size_t{4} << 20);
     }
