@@ -133,9 +133,8 @@ absl::Status FreezeReadOnly(const ReadOnlyCheckpointDeps& deps,
   db.state.expiry_jumps = deps.expired.jumps;
   LISSOM_RETURN_IF_ERROR(KeepFamilies(families, db.state));
   for (const auto& tree : trees) AddFilesOf(*tree, *deps.state.files, db);
-  std::ranges::stable_partition(db.files, [](const FrozenDb::File& file) {
-    return file.kept == nullptr;
-  });
+  std::stable_partition(db.files.begin(), db.files.end(),
+                        [](const auto& file) { return file.kept == nullptr; });
   LISSOM_ASSIGN_OR_RETURN(db.options,
                           OptionsOfWriter(deps.options, db.directory));
   LISSOM_ASSIGN_OR_RETURN(
