@@ -22,10 +22,8 @@
 #include "table/properties.h"
 #include "table/table_range_deletes.h"
 #include "util/coding.h"
-#include "util/error.h"
 #include "util/search.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 
 namespace lissom {
 namespace {
