@@ -6,9 +6,10 @@ include(batches)
 include(link_order)
 
 if(PROJECT_IS_TOP_LEVEL)
-  set(CMAKE_CXX_STANDARD 20)
+  set(CMAKE_CXX_STANDARD 23)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
   set(CMAKE_CXX_EXTENSIONS OFF)
+  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none.
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   find_program(LISSOM_CCACHE ccache)
   if(LISSOM_CCACHE)
@@ -51,7 +52,7 @@ endif()
 
 # Everything that all our targets are compiled with; hung on each target.
 add_library(lissom_flags INTERFACE)
-target_compile_features(lissom_flags INTERFACE cxx_std_20)
+target_compile_features(lissom_flags INTERFACE cxx_std_23)  # The public headers need only C++20.
 target_compile_options(lissom_flags INTERFACE
   -Wall -Wextra
   $<$<BOOL:${lissom_werror}>:-Werror>
