@@ -58,6 +58,8 @@ target_compile_options(lissom_flags INTERFACE
   $<$<BOOL:${lissom_werror}>:-Werror>
   # A project that takes lissom in and names no build type gets it optimised.
   $<$<STREQUAL:$<CONFIG>,>:-O2>
+  # Debian 12's Abseil includes <ciso646>, which has a #warning from libstdc++ 15 on.
+  -Wno-cpp
   # GCC 12 takes std::string::insert and assign for overlapping copies (PR105329).
   $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
   # GCC guesses that an iterator's child is of the one class it can see, and puts
