@@ -1,5 +1,5 @@
 module quickstart
 
-go 1.19
+go 1.27
 
-require github.com/linxGnu/grocksdb v1.10.7
+require github.com/linxGnu/grocksdb v1.11.1
