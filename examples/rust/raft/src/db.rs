@@ -1,16 +1,16 @@
 //! A lissom database whose keys and values are text, and whose writes are all synced.
 
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use openraft::{AnyError, StorageError, StorageIOError};
 use rocksdb::{BlockBasedOptions, Cache, DB, IteratorMode, ReadOptions, WriteBatch, WriteOptions};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use tokio::task::block_in_place;
 
-use crate::{NodeId, Result};
+use crate::Result;
 
 /// A page ends with the pair that reaches this size. Scans, replication and snapshots all go page
 /// by page, so their memory does not grow with the database.
@@ -128,15 +128,8 @@ impl View<'_> {
     }
 }
 
-/// An error of this type makes openraft stop the node.
-pub type StorageResult<T> = Result<T, StorageError<NodeId>>;
-
-/// Reads for openraft. Other tasks move to another thread while this one waits for the disk.
-pub fn reading<T>(work: impl FnOnce() -> Result<T>) -> StorageResult<T> {
-    block_in_place(work).map_err(|error| StorageIOError::read(AnyError::error(error)).into())
-}
-
-/// The same for writes.
-pub fn writing<T>(work: impl FnOnce() -> Result<T>) -> StorageResult<T> {
-    block_in_place(work).map_err(|error| StorageIOError::write(AnyError::error(error)).into())
+/// Reads or writes for openraft, which stops the node after an error. Other tasks move to another
+/// thread while this one waits for the disk.
+pub fn blocking<T>(work: impl FnOnce() -> Result<T>) -> io::Result<T> {
+    block_in_place(work).map_err(io::Error::other)
 }

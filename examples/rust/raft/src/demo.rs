@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 
 use crate::client::Client;
 use crate::db::{Page, Pairs};
-use crate::protocol::{Failure, Link, Request, Scan, Status};
+use crate::protocol::{Changes, Failure, Link, Request, Scan, Status};
 use crate::{NodeId, Result, state};
 
 const NODES: [NodeId; 3] = [1, 2, 3];
@@ -45,7 +45,7 @@ async fn write(writer: u64, mut client: Client, stop: Arc<AtomicBool>) -> Result
     for count in (0..).take_while(|_| !stop.load(SeqCst)) {
         let key = format!("{count:06}/{writer}");
         let value = format!("{key} ").repeat(50);
-        let changes = [(key.clone(), Some(value.clone()))].into();
+        let changes = Changes([(key.clone(), Some(value.clone()))].into());
         match client.call(&Request::Write(changes)).await {
             Ok(()) => {}
             Err(Failure::Unknown(_)) => continue,

@@ -1,14 +1,15 @@
 //! The Raft log and the vote, in the database `log`. Each change is synced before it returns.
 
+use std::io;
 use std::ops::{Bound, Range, RangeBounds};
 use std::sync::Arc;
 
-use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{Entry, LogId, LogState, RaftLogReader, Vote};
+use openraft::storage::{IOFlushed, RaftLogStorage};
+use openraft::{LogState, RaftLogReader};
 use rocksdb::WriteBatch;
 
-use crate::db::{Db, Pairs, StorageResult, reading, writing};
-use crate::{NodeId, Result, Types};
+use crate::db::{Db, Pairs, blocking};
+use crate::{Entry, LogId, Result, Types, Vote};
 
 const VOTE: &str = "vote";
 /// The id of the last entry that was removed from the front of the log.
@@ -33,7 +34,7 @@ fn keys(indexes: impl RangeBounds<u64>) -> Range<String> {
     key(start)..key(end)
 }
 
-fn decode(pairs: Pairs) -> Result<Vec<Entry<Types>>> {
+fn decode(pairs: Pairs) -> Result<Vec<Entry>> {
     let entries = pairs.iter().map(|(_, json)| serde_json::from_str(json));
     Ok(entries.collect::<Result<_, _>>()?)
 }
@@ -51,17 +52,21 @@ pub struct Log {
 }
 
 impl Log {
-    pub fn purged(&self) -> Result<Option<LogId<NodeId>>> {
+    pub fn purged(&self) -> Result<Option<LogId>> {
         self.db.view().get_json(PURGED)
     }
 }
 
 impl RaftLogReader<Types> for Log {
-    async fn try_get_log_entries<R>(&mut self, indexes: R) -> StorageResult<Vec<Entry<Types>>>
+    async fn read_vote(&mut self) -> io::Result<Option<Vote>> {
+        blocking(|| self.db.view().get_json(VOTE))
+    }
+
+    async fn try_get_log_entries<R>(&mut self, indexes: R) -> io::Result<Vec<Entry>>
     where
         R: RangeBounds<u64>,
     {
-        reading(|| {
+        blocking(|| {
             let mut entries = Vec::new();
             for pairs in self.db.view().pages(keys(indexes)) {
                 entries.extend(decode(pairs?)?);
@@ -71,12 +76,8 @@ impl RaftLogReader<Types> for Log {
     }
 
     /// A follower must store these entries within one heartbeat interval, so it gets one page.
-    async fn limited_get_log_entries(
-        &mut self,
-        start: u64,
-        end: u64,
-    ) -> StorageResult<Vec<Entry<Types>>> {
-        reading(|| decode(self.db.view().page(keys(start..end), usize::MAX)?.pairs))
+    async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> io::Result<Vec<Entry>> {
+        blocking(|| decode(self.db.view().page(keys(start..end), usize::MAX)?.pairs))
     }
 }
 
@@ -87,11 +88,11 @@ impl RaftLogStorage<Types> for Log {
         self.clone()
     }
 
-    async fn get_log_state(&mut self) -> StorageResult<LogState<Types>> {
-        reading(|| {
+    async fn get_log_state(&mut self) -> io::Result<LogState<Types>> {
+        blocking(|| {
             let last_purged_log_id = self.purged()?;
             let last_log_id = match self.db.view().last_value(keys(..))? {
-                Some(json) => Some(serde_json::from_slice::<Entry<Types>>(&json)?.log_id),
+                Some(json) => Some(serde_json::from_slice::<Entry>(&json)?.log_id),
                 None => last_purged_log_id,
             };
             Ok(LogState {
@@ -101,35 +102,32 @@ impl RaftLogStorage<Types> for Log {
         })
     }
 
-    async fn save_vote(&mut self, vote: &Vote<NodeId>) -> StorageResult<()> {
-        writing(|| self.db.put_json(VOTE, vote))
+    async fn save_vote(&mut self, vote: &Vote) -> io::Result<()> {
+        blocking(|| self.db.put_json(VOTE, vote))
     }
 
-    async fn read_vote(&mut self) -> StorageResult<Option<Vote<NodeId>>> {
-        reading(|| self.db.view().get_json(VOTE))
-    }
-
-    async fn append<I>(&mut self, entries: I, synced: LogFlushed<Types>) -> StorageResult<()>
+    async fn append<I>(&mut self, entries: I, synced: IOFlushed<Types>) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<Types>>,
+        I: IntoIterator<Item = Entry>,
     {
-        writing(|| {
+        blocking(|| {
             let mut batch = WriteBatch::default();
             for entry in entries {
                 batch.put(key(entry.log_id.index), serde_json::to_vec(&entry)?);
             }
             self.db.write(batch)
         })?;
-        synced.log_io_completed(Ok(()));
+        synced.io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, first: LogId<NodeId>) -> StorageResult<()> {
-        writing(|| self.db.write(deletion(first.index..)))
+    async fn truncate_after(&mut self, last: Option<LogId>) -> io::Result<()> {
+        let first = last.map_or(0, |last| last.index + 1);
+        blocking(|| self.db.write(deletion(first..)))
     }
 
-    async fn purge(&mut self, last: LogId<NodeId>) -> StorageResult<()> {
-        writing(|| {
+    async fn purge(&mut self, last: LogId) -> io::Result<()> {
+        blocking(|| {
             let start = self.purged()?.map_or(0, |purged| purged.index);
             let mut batch = deletion(start..=last.index);
             batch.put(PURGED, serde_json::to_vec(&last)?);

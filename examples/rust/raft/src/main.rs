@@ -1,9 +1,6 @@
 //! A replicated, ordered key-value service. openraft orders the writes, and lissom stores the log,
 //! the state and the snapshots. docs/replication.md says how to use it.
 
-// openraft's traits prescribe its large type of errors.
-#![allow(clippy::result_large_err)]
-
 mod client;
 mod db;
 mod demo;
@@ -19,9 +16,9 @@ mod tests;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::Arc;
 
 use clap::Parser;
+use openraft::type_config::alias;
 
 type Result<T, E = Box<dyn std::error::Error + Send + Sync>> = std::result::Result<T, E>;
 
@@ -33,8 +30,11 @@ openraft::declare_raft_types!(
         D = protocol::Changes,
         R = (),
         Node = openraft::EmptyNode,
-        SnapshotData = Arc<snapshots::Snapshot>,
 );
+
+type Entry = alias::EntryOf<Types>;
+type LogId = alias::LogIdOf<Types>;
+type Vote = alias::VoteOf<Types>;
 
 /// A replicated, ordered key-value service on openraft and lissom.
 #[derive(Parser)]

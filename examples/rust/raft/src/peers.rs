@@ -6,29 +6,31 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
-use openraft::network::RPCOption;
+use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::network::{RPCOption, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, StreamAppendResult, VoteRequest,
+    VoteResponse,
 };
-use openraft::{AnyError, EmptyNode, RaftMetrics, RaftNetwork, RaftNetworkFactory, Snapshot, Vote};
+use openraft::{EmptyNode, RaftMetrics, RaftNetworkFactory};
 use serde::de::DeserializeOwned;
 use tokio::task::block_in_place;
 use tokio::time::{sleep, timeout};
 
 use crate::protocol::{Connection, Link, Request};
+use crate::snapshots::{RaftSnapshot, Snapshot};
 use crate::state::all_data;
-use crate::{NodeId, Result, Types};
+use crate::{NodeId, Result, Types, Vote};
 
 pub const HEARTBEAT: Duration = Duration::from_millis(200);
 /// Either side gives up a snapshot if one page takes this long.
 pub const PAGE_TIMEOUT: Duration = Duration::from_secs(30);
 
-type RpcResult<T> = Result<T, RPCError<NodeId, EmptyNode, RaftError<NodeId>>>;
+type RpcResult<T> = Result<T, RPCError<Types>>;
 
 /// After this error openraft waits a little, and tries again.
-fn unreachable(cause: impl ToString) -> Unreachable {
-    AnyError::error(cause).into()
+fn unreachable(cause: impl ToString) -> Unreachable<Types> {
+    Unreachable::from_string(cause)
 }
 
 /// A node of the cluster.
@@ -50,10 +52,20 @@ impl Peer {
         answered.is_some_and(|at| at.elapsed() < Duration::from_secs(5))
     }
 
-    pub async fn call<T: DeserializeOwned>(&self, request: Request) -> Result<T, Unreachable> {
+    pub async fn call<T: DeserializeOwned>(
+        &self,
+        request: Request,
+    ) -> Result<T, Unreachable<Types>> {
         let answer = self.link.call(&request).await.map_err(unreachable)?;
         *self.answered.lock().unwrap() = Some(Instant::now());
         Ok(answer)
+    }
+
+    /// openraft leaves timeouts to the network. It sends no further heartbeat to a node until the
+    /// previous call has returned, so a call must not wait forever.
+    async fn rpc<T: DeserializeOwned>(&self, request: Request, option: RPCOption) -> RpcResult<T> {
+        let answer = timeout(option.hard_ttl(), self.call(request)).await;
+        Ok(answer.map_err(|late| NetworkError::new(&late))??)
     }
 }
 
@@ -64,7 +76,7 @@ impl Peers {
     /// The last entry that this node may purge. It keeps `keep` entries before its snapshot, and
     /// all that a working follower lacks. openraft's own rule would purge those while the follower
     /// gets a snapshot, so under load it would need one snapshot after the other.
-    pub fn purge_limit(&self, metrics: &RaftMetrics<NodeId, EmptyNode>, keep: u64) -> Option<u64> {
+    pub fn purge_limit(&self, metrics: &RaftMetrics<Types>, keep: u64) -> Option<u64> {
         let mut limit = metrics.snapshot?.index.checked_sub(keep)?;
         for (id, stored) in metrics.replication.iter().flatten() {
             if self.0[id].works() {
@@ -83,30 +95,33 @@ impl RaftNetworkFactory<Types> for Peers {
     }
 }
 
-impl RaftNetwork<Types> for Peer {
+impl RaftNetworkV2<Types> for Peer {
+    type SnapshotData = Arc<Snapshot>;
+
     async fn vote(
         &mut self,
-        request: VoteRequest<NodeId>,
-        _: RPCOption,
-    ) -> RpcResult<VoteResponse<NodeId>> {
-        Ok(self.call(Request::Vote(request)).await?)
+        request: VoteRequest<Types>,
+        option: RPCOption,
+    ) -> RpcResult<VoteResponse<Types>> {
+        self.rpc(Request::Vote(request), option).await
     }
 
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
-        _: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<NodeId>> {
-        Ok(self.call(Request::Append(request)).await?)
+        option: RPCOption,
+    ) -> RpcResult<AppendResult<Types>> {
+        let answer: StreamAppendResult<Types> = self.rpc(Request::Append(request), option).await?;
+        Ok(answer.map_err(Into::into))
     }
 
     async fn full_snapshot(
         &mut self,
-        vote: Vote<NodeId>,
-        snapshot: Snapshot<Types>,
+        vote: Vote,
+        snapshot: RaftSnapshot,
         cancel: impl Future<Output = ReplicationClosed>,
         _: RPCOption,
-    ) -> Result<SnapshotResponse<NodeId>, StreamingError<Types, Fatal<NodeId>>> {
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         let answer = tokio::select! {
             answer = send_snapshot(self.link.address, vote, snapshot) => answer,
             Err(error) = send_heartbeats(self, vote) => Err(error),
@@ -121,9 +136,9 @@ impl RaftNetwork<Types> for Peer {
 
 async fn send_snapshot(
     address: SocketAddr,
-    vote: Vote<NodeId>,
-    snapshot: Snapshot<Types>,
-) -> Result<SnapshotResponse<NodeId>> {
+    vote: Vote,
+    snapshot: RaftSnapshot,
+) -> Result<SnapshotResponse<Types>> {
     let mut connection = Connection::open(address).await?;
     connection.call::<()>(&Request::SnapshotBegin).await??;
     let view = snapshot.snapshot.db.view();
@@ -139,9 +154,9 @@ async fn send_snapshot(
     Ok(connection.call(&end).await??)
 }
 
-/// openraft sends no heartbeats to a follower that gets a snapshot. Without these, the follower
-/// would begin an election, and a long transfer would never end. Returns if the follower has died.
-async fn send_heartbeats(peer: &Peer, vote: Vote<NodeId>) -> Result<Infallible> {
+/// Returns if the follower has died. A follower answers these heartbeats even while it installs a
+/// snapshot, unlike openraft's own, so the leader knows that it must keep the log for it.
+async fn send_heartbeats(peer: &Peer, vote: Vote) -> Result<Infallible> {
     loop {
         sleep(HEARTBEAT).await;
         timeout(PAGE_TIMEOUT, peer.call::<()>(Request::Heartbeat(vote))).await??;

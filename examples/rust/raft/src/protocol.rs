@@ -7,7 +7,6 @@ use std::net::SocketAddr;
 use std::num::NonZeroUsize;
 use std::sync::{Arc, Mutex};
 
-use openraft::Vote;
 use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -16,7 +15,7 @@ use tokio::net::TcpStream;
 
 use crate::db::{PAGE_BYTES, Pairs};
 use crate::state::Applied;
-use crate::{NodeId, Result, Types};
+use crate::{NodeId, Result, Types, Vote};
 
 /// The limit for the JSON of one write.
 pub const MAX_WRITE_BYTES: usize = PAGE_BYTES;
@@ -24,7 +23,16 @@ pub const MAX_WRITE_BYTES: usize = PAGE_BYTES;
 const MAX_LINE_BYTES: u64 = 16 * PAGE_BYTES as u64;
 
 /// New values for keys, which take effect together. `None` deletes its key.
-pub type Changes = BTreeMap<String, Option<String>>;
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Changes(pub BTreeMap<String, Option<String>>);
+
+/// openraft uses this in its diagnostic messages.
+impl fmt::Display for Changes {
+    fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
+        write!(f, "changes to {} keys", self.0.len())
+    }
+}
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -35,12 +43,12 @@ pub enum Request {
     Scan(Scan),
     Status,
     // From other nodes. The requests of one snapshot use one connection.
-    Vote(VoteRequest<NodeId>),
+    Vote(VoteRequest<Types>),
     Append(AppendEntriesRequest<Types>),
-    Heartbeat(Vote<NodeId>),
+    Heartbeat(Vote),
     SnapshotBegin,
     SnapshotPage(Pairs),
-    SnapshotEnd(Vote<NodeId>, Applied),
+    SnapshotEnd(Vote, Applied),
 }
 
 /// Asks for a page of the pairs with `from <= key < to`, in the order of the keys' bytes.

@@ -6,8 +6,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use openraft::raft::{AppendEntriesRequest, SnapshotResponse};
-use openraft::{Config, Raft, SnapshotPolicy, Vote};
+use openraft::async_runtime::WatchReceiver;
+use openraft::raft::{AppendEntriesRequest, SnapshotResponse, StreamAppendResult};
+use openraft::{Config, Raft, ReadPolicy, SnapshotPolicy};
 use serde::Serialize;
 use serde_json::Value;
 use tokio::net::{TcpListener, TcpStream};
@@ -18,9 +19,9 @@ use tokio::time::{sleep, timeout};
 use crate::log::Log;
 use crate::peers::{HEARTBEAT, PAGE_TIMEOUT, Peer, Peers};
 use crate::protocol::{Changes, Connection, Failure, MAX_WRITE_BYTES, Request, Status};
-use crate::snapshots::Snapshot;
+use crate::snapshots::{RaftSnapshot, Snapshot};
 use crate::state::{self, APPLIED, Applied, State};
-use crate::{NodeId, Result, Types};
+use crate::{NodeId, Result, Types, Vote};
 
 /// How long a client's request waits for a majority.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
@@ -83,7 +84,7 @@ pub async fn run(options: Options) -> Result<()> {
         sleep(HEARTBEAT).await;
         // This returns the error if openraft has stopped.
         raft.with_raft_state(|_| ()).await?;
-        let limit = peers.purge_limit(&raft.metrics().borrow(), options.snapshot_every);
+        let limit = peers.purge_limit(&raft.metrics().borrow_watched(), options.snapshot_every);
         if let Some(index) = limit {
             raft.trigger().purge_log(index).await?;
         }
@@ -118,7 +119,7 @@ fn json(answer: Result<impl Serialize, impl ToString>) -> Result<Value, Failure>
 }
 
 struct Node {
-    raft: Raft<Types>,
+    raft: Raft<Types, State>,
     state: State,
     /// Only one snapshot at a time can be recorded as received.
     installing: Mutex<()>,
@@ -152,14 +153,16 @@ impl Node {
             Request::Scan(scan) => json(self.read(|state| state.scan(&scan)).await),
             Request::Status => serde_json::to_value(self.status()).map_err(Failure::unknown),
             Request::Vote(request) => json(self.raft.vote(request).await),
-            Request::Append(request) => json(self.raft.append_entries(request).await),
+            Request::Append(request) => json(self.append(request).await),
             Request::Heartbeat(vote) => {
                 self.heartbeat(vote).await;
                 Ok(Value::Null)
             }
             Request::SnapshotBegin => {
-                let empty = self.raft.begin_receiving_snapshot().await;
-                json(empty.map(|empty| *incoming = Some(*empty)))
+                let empty = block_in_place(|| self.state.snapshots.create_empty());
+                let empty =
+                    empty.inspect_err(|error| eprintln!("cannot store a snapshot: {error}"));
+                json(empty.map(|empty| *incoming = Some(empty)))
             }
             Request::SnapshotPage(pairs) => {
                 let snapshot = incoming.as_ref().ok_or_else(no_snapshot)?;
@@ -182,7 +185,7 @@ impl Node {
             let cause = format!("the write has {bytes} bytes, and the limit is {MAX_WRITE_BYTES}");
             return Err(Failure::Invalid(cause));
         }
-        if !self.raft.metrics().borrow().state.is_leader() {
+        if !self.raft.metrics().borrow_watched().state.is_leader() {
             return Err(Failure::try_again("this node is not the leader"));
         }
         // From here on no error is certain. Even if openraft says that another node is the leader
@@ -196,12 +199,13 @@ impl Node {
 
     /// Reads once a majority has confirmed this leader, and all committed entries are applied.
     async fn read<T>(&self, read: impl FnOnce(&State) -> Result<T>) -> Result<T> {
-        timeout(REQUEST_TIMEOUT, self.raft.ensure_linearizable()).await??;
+        let confirmed = self.raft.ensure_linearizable(ReadPolicy::ReadIndex);
+        timeout(REQUEST_TIMEOUT, confirmed).await??;
         block_in_place(|| read(&self.state))
     }
 
     fn status(&self) -> Status {
-        let metrics = self.raft.metrics().borrow().clone();
+        let metrics = self.raft.metrics().borrow_watched().clone();
         Status {
             term: metrics.current_term,
             leader: metrics.current_leader,
@@ -210,8 +214,16 @@ impl Node {
         }
     }
 
+    /// Returns openraft's answer in the form that can be serialized.
+    async fn append(
+        &self,
+        request: AppendEntriesRequest<Types>,
+    ) -> Result<StreamAppendResult<Types>> {
+        Ok(self.raft.append_entries(request).await?.map_err(Into::into))
+    }
+
     /// openraft puts off its election at once, but does not answer while it installs a snapshot.
-    async fn heartbeat(&self, vote: Vote<NodeId>) {
+    async fn heartbeat(&self, vote: Vote) {
         let empty = AppendEntriesRequest {
             vote,
             prev_log_id: None,
@@ -223,10 +235,10 @@ impl Node {
 
     async fn install(
         &self,
-        vote: Vote<NodeId>,
+        vote: Vote,
         meta: Applied,
         snapshot: Arc<Snapshot>,
-    ) -> Result<SnapshotResponse<NodeId>> {
+    ) -> Result<SnapshotResponse<Types>> {
         let _installing = self.installing.lock().await;
         // If openraft has failed, the next start may need the snapshot that is recorded now.
         self.raft.with_raft_state(|_| ()).await?;
@@ -234,8 +246,7 @@ impl Node {
             snapshot.db.put_json(APPLIED, &meta)?;
             self.state.snapshots.set_received(Some(&snapshot))
         })?;
-        let snapshot = Box::new(snapshot);
-        let snapshot = openraft::Snapshot { meta, snapshot };
+        let snapshot = RaftSnapshot { meta, snapshot };
         let answer = self.raft.install_full_snapshot(vote, snapshot).await?;
         block_in_place(|| self.state.snapshots.set_received(None))?;
         Ok(answer)

@@ -9,10 +9,12 @@ use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
-use crate::Result;
+use openraft::type_config::alias::SnapshotOf;
+
 use crate::db::Db;
 use crate::log::Log;
 use crate::state::applied;
+use crate::{Result, Types};
 
 /// The numbers of the current snapshot and of the received one.
 const KEPT: &str = "snapshots";
@@ -22,6 +24,9 @@ pub struct Snapshot {
     // Fields are dropped in order, so the database is closed before it is deleted.
     directory: Directory,
 }
+
+/// A snapshot with its metadata, as openraft passes it around.
+pub type RaftSnapshot = SnapshotOf<Types, Arc<Snapshot>>;
 
 struct Directory {
     number: u64,
@@ -109,8 +114,8 @@ impl Snapshots {
         self.update(|kept| kept.current = Some(snapshot.clone()))
     }
 
-    /// openraft purges the log while it installs a snapshot, and not afterwards. A kill in between
-    /// would lose both, so call this first, and with `None` when openraft is done.
+    /// Call this before openraft installs a snapshot, and with `None` when it is done. The node
+    /// then survives a kill whether openraft purges the log before or after the installation.
     pub fn set_received(&self, snapshot: Option<&Arc<Snapshot>>) -> Result<()> {
         self.update(|kept| kept.received = snapshot.cloned())
     }

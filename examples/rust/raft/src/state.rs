@@ -2,26 +2,29 @@
 //! `applied` the last entry that they reflect. One synced batch changes both.
 
 use std::fs::{self, File};
+use std::io;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
-use openraft::storage::RaftStateMachine;
-use openraft::{EmptyNode, Entry, EntryPayload, LogId, RaftSnapshotBuilder, StoredMembership};
+use futures_util::{Stream, TryStreamExt};
+use openraft::storage::{EntryResponder, RaftStateMachine};
+use openraft::type_config::alias::{SnapshotMetaOf, StoredMembershipOf};
+use openraft::{EntryPayload, RaftSnapshotBuilder, StoredMembership};
 use rocksdb::WriteBatch;
 
-use crate::db::{Db, Page, StorageResult, View, reading, writing};
+use crate::db::{Db, Page, View, blocking};
 use crate::log::Log;
 use crate::protocol::{MAX_WRITE_BYTES, Scan};
-use crate::snapshots::{Snapshot, Snapshots};
-use crate::{NodeId, Result, Types};
+use crate::snapshots::{RaftSnapshot, Snapshot, Snapshots};
+use crate::{Entry, LogId, Result, Types};
 
 pub const APPLIED: &str = "applied";
 const DATA: &str = "data/";
 
 /// The last applied entry and membership. That is also all that openraft needs to know of a
 /// snapshot.
-pub type Applied = openraft::SnapshotMeta<NodeId, EmptyNode>;
+pub type Applied = SnapshotMetaOf<Types>;
 
 pub fn applied(db: &Db) -> Result<Applied> {
     Ok(db.view().get_json(APPLIED)?.unwrap_or_default())
@@ -95,6 +98,31 @@ impl State {
         Ok(view)
     }
 
+    /// Applies the entries in one synced batch.
+    fn write(&self, entries: Vec<Entry>) -> Result<()> {
+        let mut applied = applied(&self.db)?;
+        let mut batch = WriteBatch::default();
+        for entry in entries {
+            applied.last_log_id = Some(entry.log_id);
+            match entry.payload {
+                EntryPayload::Blank => {}
+                EntryPayload::Membership(members) => {
+                    applied.last_membership = StoredMembership::new(Some(entry.log_id), members)
+                }
+                EntryPayload::Normal(changes) => {
+                    for (key, value) in changes.0 {
+                        match value {
+                            Some(value) => batch.put(data_key(&key), value),
+                            None => batch.delete(data_key(&key)),
+                        }
+                    }
+                }
+            }
+        }
+        batch.put(APPLIED, serde_json::to_vec(&applied)?);
+        self.db.write(batch)
+    }
+
     /// Replaces the state. It has no `applied` until it is complete, so after a kill `open` begins
     /// again.
     fn restore(&self, snapshot: &Snapshot) -> Result<()> {
@@ -113,90 +141,63 @@ impl State {
     }
 }
 
-fn describe(snapshot: Arc<Snapshot>) -> Result<openraft::Snapshot<Types>> {
-    Ok(openraft::Snapshot {
+fn describe(snapshot: Arc<Snapshot>) -> Result<RaftSnapshot> {
+    Ok(RaftSnapshot {
         meta: applied(&snapshot.db)?,
-        snapshot: Box::new(snapshot),
+        snapshot,
     })
 }
 
 /// A snapshot that is finished already.
-pub struct Built(StorageResult<openraft::Snapshot<Types>>);
+pub struct Built(Result<RaftSnapshot, String>);
 
 impl RaftSnapshotBuilder<Types> for Built {
-    async fn build_snapshot(&mut self) -> StorageResult<openraft::Snapshot<Types>> {
-        self.0.clone()
+    type SnapshotData = Arc<Snapshot>;
+
+    async fn build_snapshot(&mut self) -> io::Result<RaftSnapshot> {
+        self.0.clone().map_err(io::Error::other)
     }
 }
 
 impl RaftStateMachine<Types> for State {
+    type SnapshotData = Arc<Snapshot>;
     type SnapshotBuilder = Built;
 
-    async fn applied_state(
-        &mut self,
-    ) -> StorageResult<(Option<LogId<NodeId>>, StoredMembership<NodeId, EmptyNode>)> {
-        let applied = reading(|| applied(&self.db))?;
+    async fn applied_state(&mut self) -> io::Result<(Option<LogId>, StoredMembershipOf<Types>)> {
+        let applied = blocking(|| applied(&self.db))?;
         Ok((applied.last_log_id, applied.last_membership))
     }
 
-    /// The log alone would keep the writes safe. But a leader that restarts goes on in its term and
-    /// answers reads at once, so the state must be synced, too.
-    async fn apply<I>(&mut self, entries: I) -> StorageResult<Vec<()>>
+    /// openraft requires a state on disk to be synced before a client gets its answer.
+    async fn apply<S>(&mut self, entries: S) -> io::Result<()>
     where
-        I: IntoIterator<Item = Entry<Types>>,
+        S: Stream<Item = io::Result<EntryResponder<Types>>>,
     {
-        writing(|| {
-            let mut applied = applied(&self.db)?;
-            let mut batch = WriteBatch::default();
-            let mut answers = Vec::new();
-            for entry in entries {
-                applied.last_log_id = Some(entry.log_id);
-                match entry.payload {
-                    EntryPayload::Blank => {}
-                    EntryPayload::Membership(members) => {
-                        applied.last_membership = StoredMembership::new(Some(entry.log_id), members)
-                    }
-                    EntryPayload::Normal(changes) => {
-                        for (key, value) in changes {
-                            match value {
-                                Some(value) => batch.put(data_key(&key), value),
-                                None => batch.delete(data_key(&key)),
-                            }
-                        }
-                    }
-                }
-                answers.push(());
-            }
-            batch.put(APPLIED, serde_json::to_vec(&applied)?);
-            self.db.write(batch)?;
-            Ok(answers)
-        })
+        let (entries, responders): (Vec<_>, Vec<_>) = entries.try_collect().await?;
+        blocking(|| self.write(entries))?;
+        for responder in responders.into_iter().flatten() {
+            responder.send(());
+        }
+        Ok(())
     }
 
     /// A builder runs beside the other calls, and could meet a half restored state. A checkpoint is
     /// quick enough to be made here instead.
     async fn get_snapshot_builder(&mut self) -> Built {
-        Built(writing(|| {
+        let built = blocking(|| {
             let snapshot = self.snapshots.create_from(&self.db)?;
             self.snapshots.set_current(&snapshot)?;
             describe(snapshot)
-        }))
+        });
+        Built(built.map_err(|error| error.to_string()))
     }
 
-    async fn get_current_snapshot(&mut self) -> StorageResult<Option<openraft::Snapshot<Types>>> {
-        reading(|| self.snapshots.current().map(describe).transpose())
+    async fn get_current_snapshot(&mut self) -> io::Result<Option<RaftSnapshot>> {
+        blocking(|| self.snapshots.current().map(describe).transpose())
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> StorageResult<Box<Arc<Snapshot>>> {
-        writing(|| self.snapshots.create_empty().map(Box::new))
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        _: &Applied,
-        snapshot: Box<Arc<Snapshot>>,
-    ) -> StorageResult<()> {
-        writing(|| {
+    async fn install_snapshot(&mut self, _: &Applied, snapshot: Arc<Snapshot>) -> io::Result<()> {
+        blocking(|| {
             self.snapshots.set_current(&snapshot)?;
             self.restore(&snapshot)
         })

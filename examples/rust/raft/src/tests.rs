@@ -2,30 +2,31 @@
 
 use std::fs;
 use std::future::pending;
+use std::io;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-use openraft::network::RPCOption;
+use futures_util::stream;
+use openraft::network::{RPCOption, RaftNetworkV2};
+use openraft::raft::VoteRequest;
 use openraft::storage::{RaftLogStorage, RaftLogStorageExt, RaftStateMachine};
-use openraft::testing::{StoreBuilder, Suite, log_id};
-use openraft::{
-    Entry, EntryPayload, RaftLogReader, RaftMetrics, RaftNetwork, RaftSnapshotBuilder, Vote,
-};
+use openraft::testing::log::{StoreBuilder, Suite};
+use openraft::{EntryPayload, RaftLogReader, RaftMetrics, RaftSnapshotBuilder, StorageError};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
 use tokio::time::timeout;
 
 use crate::client::Client;
-use crate::db::{PAGE_BYTES, StorageResult, writing};
+use crate::db::PAGE_BYTES;
 use crate::log::Log;
 use crate::peers::{HEARTBEAT, PAGE_TIMEOUT, Peer, Peers};
-use crate::protocol::{Connection, Failure, Request};
+use crate::protocol::{Changes, Connection, Failure, Request};
 use crate::server::check_identity;
-use crate::snapshots::Snapshot;
+use crate::snapshots::{RaftSnapshot, Snapshot};
 use crate::state::{self, APPLIED, State, all_data};
-use crate::{Result, Types};
+use crate::{Entry, LogId, Result, Types, Vote};
 
 /// The directory of a node, which is deleted after the test.
 struct Scratch(PathBuf);
@@ -56,34 +57,43 @@ impl Drop for Scratch {
     }
 }
 
-fn entry(index: u64, changes: Value) -> Entry<Types> {
+fn log_id(index: u64) -> LogId {
+    openraft::testing::log_id::<Types>(1, 1, index)
+}
+
+fn entry(index: u64, changes: Value) -> Entry {
     Entry {
-        log_id: log_id(1, 1, index),
+        log_id: log_id(index),
         payload: EntryPayload::Normal(serde_json::from_value(changes).unwrap()),
     }
+}
+
+async fn apply<const N: usize>(state: &mut State, entries: [Entry; N]) -> io::Result<()> {
+    let without_clients = entries.map(|entry| Ok((entry, None)));
+    state.apply(stream::iter(without_clients)).await
 }
 
 fn scan(state: &State, scan: Value) -> Result<Value> {
     Ok(json!(state.scan(&serde_json::from_value(scan)?)?))
 }
 
-async fn build_snapshot(state: &mut State) -> StorageResult<openraft::Snapshot<Types>> {
+async fn build_snapshot(state: &mut State) -> io::Result<RaftSnapshot> {
     state.get_snapshot_builder().await.build_snapshot().await
 }
 
 struct Builder;
 
 impl StoreBuilder<Types, Log, State, Scratch> for Builder {
-    async fn build(&self) -> StorageResult<(Scratch, Log, State)> {
+    async fn build(&self) -> Result<(Scratch, Log, State), StorageError<Types>> {
         let scratch = Scratch::new();
-        let (log, state) = writing(|| scratch.open())?;
+        let (log, state) = scratch.open().expect("cannot open a new directory");
         Ok((scratch, log, state))
     }
 }
 
-#[test]
-fn openraft_accepts_the_storage() -> StorageResult<()> {
-    Suite::test_all(Builder)
+#[tokio::test(flavor = "multi_thread")]
+async fn openraft_accepts_the_storage() -> Result<()> {
+    Ok(Suite::test_all(Builder).await?)
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -95,19 +105,19 @@ async fn a_restart_keeps_the_vote_the_log_the_state_and_the_snapshot() -> Result
     log.blocking_append(entries.clone()).await?;
     for entry in entries {
         build_snapshot(&mut state).await?;
-        state.apply([entry]).await?;
+        apply(&mut state, [entry]).await?;
     }
-    log.purge(log_id(1, 1, 0)).await?;
+    log.purge(log_id(0)).await?;
     assert_eq!(scratch.snapshot_count()?, 1);
     drop((log, state));
 
     let (mut log, mut state) = scratch.open()?;
     assert_eq!(log.read_vote().await?, Some(Vote::new(7, 2)));
     assert_eq!(log.try_get_log_entries(..).await?.len(), 2);
-    assert_eq!(state.applied_state().await?.0, Some(log_id(1, 1, 2)));
+    assert_eq!(state.applied_state().await?.0, Some(log_id(2)));
     assert_eq!(state.get("count")?.as_deref(), Some("2"));
     let snapshot = state.get_current_snapshot().await?.ok_or("no snapshot")?;
-    assert_eq!(snapshot.meta.last_log_id, Some(log_id(1, 1, 1)));
+    assert_eq!(snapshot.meta.last_log_id, Some(log_id(1)));
     assert_eq!(
         snapshot.snapshot.db.view().get("data/count")?.as_deref(),
         Some("1")
@@ -121,7 +131,7 @@ async fn a_scan_returns_its_range_in_order() -> Result<()> {
     let (_, mut state) = scratch.open()?;
     let first = entry(0, json!({"é": "4", "b": "2", "gone": "5"}));
     let second = entry(1, json!({"": "0", "c": "3", "a": "1", "gone": null}));
-    state.apply([first, second]).await?;
+    apply(&mut state, [first, second]).await?;
 
     let all = json!([["", "0"], ["a", "1"], ["b", "2"], ["c", "3"], ["é", "4"]]);
     assert_eq!(
@@ -150,7 +160,7 @@ async fn large_values_end_a_page() -> Result<()> {
     let value = "x".repeat(PAGE_BYTES / 2);
     let entries = [0, 1, 2].map(|index| entry(index, json!({index.to_string(): value})));
     log.blocking_append(entries.clone()).await?;
-    state.apply(entries).await?;
+    apply(&mut state, entries).await?;
 
     assert_eq!(scan(&state, json!({}))?["next"], "2");
     assert_eq!(log.limited_get_log_entries(0, 3).await?.len(), 2);
@@ -162,21 +172,23 @@ async fn large_values_end_a_page() -> Result<()> {
 async fn a_key_that_is_too_long_for_a_write_is_absent() -> Result<()> {
     let scratch = Scratch::new();
     let (_, mut state) = scratch.open()?;
-    state.apply([entry(0, json!({}))]).await?;
+    apply(&mut state, [entry(0, json!({}))]).await?;
     assert_eq!(state.get(&"k".repeat(9 << 20))?, None);
     Ok(())
 }
 
 /// Gives `follower` a snapshot at index 9 with the keys "a" to "c", one page for each.
-async fn receive_snapshot(follower: &mut State) -> Result<Arc<Snapshot>> {
+async fn receive_snapshot(follower: &State) -> Result<Arc<Snapshot>> {
     let scratch = Scratch::new();
     let (_, mut leader) = scratch.open()?;
     let value = "x".repeat(PAGE_BYTES);
-    leader
-        .apply([entry(9, json!({"a": value, "b": value, "c": value}))])
-        .await?;
+    apply(
+        &mut leader,
+        [entry(9, json!({"a": value, "b": value, "c": value}))],
+    )
+    .await?;
     let sent = build_snapshot(&mut leader).await?;
-    let received = *follower.begin_receiving_snapshot().await?;
+    let received = follower.snapshots.create_empty()?;
     for pairs in sent.snapshot.db.view().pages(all_data()) {
         received.db.put_pairs(pairs?)?;
     }
@@ -184,19 +196,19 @@ async fn receive_snapshot(follower: &mut State) -> Result<Arc<Snapshot>> {
     Ok(received)
 }
 
-/// openraft purges the log beside the steps of an installation, so every mix of the two can occur.
+/// A node must recover after any step of an installation, whether or not its log was purged.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_installation_leaves_the_old_state_or_the_new_one() -> Result<()> {
     for (steps, purged) in (0..4).flat_map(|steps| [(steps, false), (steps, true)]) {
         println!("{steps} steps, purged: {purged}");
         let scratch = Scratch::new();
         let (mut log, mut state) = scratch.open()?;
-        state.apply([entry(0, json!({"old": ""}))]).await?;
+        apply(&mut state, [entry(0, json!({"old": ""}))]).await?;
         build_snapshot(&mut state).await?;
-        let snapshot = receive_snapshot(&mut state).await?;
+        let snapshot = receive_snapshot(&state).await?;
         state.snapshots.set_received(Some(&snapshot))?;
         if purged {
-            log.purge(log_id(1, 1, 9)).await?;
+            log.purge(log_id(9)).await?;
         }
         if steps >= 1 {
             state.snapshots.set_current(&snapshot)?;
@@ -207,16 +219,14 @@ async fn an_interrupted_installation_leaves_the_old_state_or_the_new_one() -> Re
         }
         if steps >= 3 {
             let meta = state::applied(&snapshot.db)?;
-            state
-                .install_snapshot(&meta, Box::new(snapshot.clone()))
-                .await?;
+            state.install_snapshot(&meta, snapshot.clone()).await?;
         }
         drop((log, state, snapshot));
 
         let (_, mut state) = scratch.open()?;
         let is_new = purged || steps > 0;
         let index = if is_new { 9 } else { 0 };
-        assert_eq!(state.applied_state().await?.0, Some(log_id(1, 1, index)));
+        assert_eq!(state.applied_state().await?.0, Some(log_id(index)));
         for key in ["a", "b", "c", "old"] {
             assert_eq!(state.get(key)?.is_some(), is_new == (key != "old"), "{key}");
         }
@@ -228,8 +238,8 @@ async fn an_interrupted_installation_leaves_the_old_state_or_the_new_one() -> Re
 #[tokio::test(flavor = "multi_thread")]
 async fn an_abandoned_snapshot_is_deleted() -> Result<()> {
     let scratch = Scratch::new();
-    let (_, mut state) = scratch.open()?;
-    drop(receive_snapshot(&mut state).await?);
+    let (_, state) = scratch.open()?;
+    drop(receive_snapshot(&state).await?);
     assert_eq!(scratch.snapshot_count()?, 0);
     Ok(())
 }
@@ -286,8 +296,8 @@ async fn the_log_is_kept_for_a_follower_only_while_it_works() -> Result<()> {
     let mut peer = Peer::new(fake_node(vec![Some(Value::Null), None]).await?);
     let peers = Peers([(2, peer.clone())].into());
     let mut metrics = RaftMetrics::new_initial(1);
-    metrics.snapshot = Some(log_id(1, 1, 100));
-    metrics.replication = Some([(2, Some(log_id(1, 1, 5)))].into());
+    metrics.snapshot = Some(log_id(100));
+    metrics.replication = Some([(2, Some(log_id(5)))].into());
     assert_eq!(peers.purge_limit(&metrics, 10), Some(90));
 
     peer.call::<()>(Request::Status).await?;
@@ -303,9 +313,21 @@ async fn the_log_is_kept_for_a_follower_only_while_it_works() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_call_to_a_silent_node_times_out() -> Result<()> {
+    let silent = TcpListener::bind("127.0.0.1:0").await?;
+    let mut peer = Peer::new(silent.local_addr()?);
+    let request = VoteRequest::new(Vote::new(1, 1), None);
+    let call = peer.vote(request, RPCOption::new(HEARTBEAT));
+    assert!(timeout(PAGE_TIMEOUT, call).await?.is_err());
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_client_repeats_a_read_without_an_answer_but_not_a_write() -> Result<()> {
     let mut client = Client::new(&[fake_node(vec![None, None, Some(json!("third"))]).await?]);
-    let written = client.call::<Value>(&Request::Write([].into())).await;
+    let written = client
+        .call::<Value>(&Request::Write(Changes::default()))
+        .await;
     assert!(matches!(written, Err(Failure::Unknown(_))));
     assert_eq!(
         client.call::<Value>(&Request::Get("a".into())).await?,
