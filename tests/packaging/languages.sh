@@ -5,11 +5,19 @@
 #
 # LIBRARY_BUILD is the folder src/rocksdb of a build with the bindings. go and cargo download
 # the examples' dependencies. What they compile stays in WORKDIR for the next run.
+# The script needs Go 1.27, Rust 1.100 with clippy and rustfmt, and libclang.
 set -euo pipefail
 if (($# != 2)); then
   echo "usage: languages.sh LIBRARY_BUILD WORKDIR" >&2
   exit 2
 fi
+require() {  # require PROGRAM TOOLCHAIN
+  command -v "$1" >/dev/null && return
+  echo "languages: $1 is not in PATH. Install $2 or later; Debian 12's version is too old." >&2
+  exit 1
+}
+require go "Go 1.27"
+require cargo "Rust 1.100"
 library=$(readlink -e -- "$1/liblissom-rocksdb.so.1") || {
   echo "languages: $1 has no liblissom-rocksdb.so.1; run ./dev bindings" >&2
   exit 1
