@@ -675,7 +675,8 @@ class BulkLoadingTest(WithDatabase):
     def test_a_file_that_the_disk_refuses_is_never_finished(self) -> None:
         self.assertEqual(self.run_program("""
             import lissom, os, resource
-            resource.setrlimit(resource.RLIMIT_FSIZE, (100000, -1))
+            resource.setrlimit(resource.RLIMIT_FSIZE,
+                               (100000, resource.RLIM_INFINITY))
             file = lissom.SstFileWriter("f.sst")
             pairs = ((b"%05d" % i, os.urandom(1000)) for i in range(9000))
             for call in (lambda: file.update(pairs), lambda: file.put("z", ""),

@@ -8,6 +8,9 @@ import tempfile
 import textwrap
 import unittest
 
+# Python 3.12 and later warn about any fork in a process that has threads.
+IGNORE_FORK_WARNING = "ignore:This process:DeprecationWarning"
+
 
 def scaled(full: int) -> int:
     return max(1, full * int(os.environ.get("LISSOM_SCALE", "100")) // 100)
@@ -34,7 +37,7 @@ class InDirectory(unittest.TestCase):
         """
         more = {"LSAN_OPTIONS": "detect_leaks=0"} if python_leaks else {}
         done = subprocess.run(
-            [sys.executable, "-W", "ignore::DeprecationWarning", "-c",
+            [sys.executable, "-W", "error", "-W", IGNORE_FORK_WARNING, "-c",
              textwrap.dedent(source)],
             capture_output=True, text=True, timeout=120, env=os.environ | more)
         self.assertEqual((done.returncode, done.stderr), (0, ""), done.stderr)
