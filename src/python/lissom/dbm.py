@@ -51,6 +51,14 @@ class Dbm(lissom.Database):
         if not self._origin.read_only and not self.closed:
             super().sync()
 
+    def reorganize(self) -> None:
+        """Reclaims the disk space of deleted and overwritten values.
+
+        It does the same as `compact` without arguments. In Python 3.15 and
+        later, `shelve.Shelf.reorganize` calls this method.
+        """
+        self.compact()
+
     def __reduce__(self) -> tuple[Any, ...]:
         reopen, arguments = super().__reduce__()
         return reopen, (*arguments, _DbmCopy)

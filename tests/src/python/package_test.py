@@ -938,6 +938,18 @@ class FilesTest(WithDatabase):
                 self.assertEqual(shelf.popitem(), ("b", 2))
                 self.assertRaises(KeyError, shelf.popitem)
 
+    def test_reorganize_reclaims_the_space_of_deleted_values(self) -> None:
+        with shelve.Shelf(db := lissom.dbm.open("shelf", "c")) as shelf:
+            shelf.update(kept=1, deleted=os.urandom(1 << 20))
+            del shelf["deleted"]
+            (shelf if sys.version_info >= (3, 15) else db).reorganize()
+            self.assertEqual(dict(shelf), {"kept": 1})
+        sizes = [file.stat().st_size for file in Path("shelf").iterdir()
+                 if file.suffix in (".log", ".sst", ".blob")]
+        self.assertLess(sum(sizes), 10000)
+        with lissom.dbm.open("shelf") as db:
+            self.assertRaises(lissom.dbm.error, db.reorganize)
+
     def test_a_shelf_is_private_if_its_mode_says_so(self) -> None:
         with shelve.Shelf(lissom.dbm.open("shelf", "c", 0o600)) as shelf:
             shelf["k"] = [1]
