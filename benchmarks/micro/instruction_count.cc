@@ -2,7 +2,7 @@
 // below each do one kind of operation kOperations times; `./dev instructions`
 // runs this program under callgrind, which counts in them only (the thread
 // that calls; not flushes and compactions), and compares with
-// benchmarks/instructions.txt. Unlike a time, the count hardly varies.
+// benchmarks/instructions. Unlike a time, the count hardly varies.
 //
 // Keys of 16 bytes, values of 100, everything in memory.
 #include <rocksdb/c.h>
