@@ -48,7 +48,7 @@ git add -A
 .ci/run >/dev/null
 prints '' git ls-files --modified --others --exclude-standard
 for step in 'check format' 'docs --check' 'check tidy' test build bindings instructions \
-  'java --check lint contents unit compare'; do
+  'bindings --check' 'java --check lint contents unit compare'; do
   DEV="[ \"\$*\" != '$step' ]" refuses FAILED .ci/run
 done
 for verb in build bindings instructions java; do
