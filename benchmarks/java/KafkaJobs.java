@@ -73,11 +73,10 @@ public final class KafkaJobs {
     Topology topology = topology(Collections.nCopies(partitions, kind), false);
     TopologyTestDriver driver = new TopologyTestDriver(topology, settings);
     Meter meter = Meter.start();
-    generate(
-        record -> {
-          int partition = Math.floorMod(record.key().hashCode(), partitions);
-          answer += kind.update(stores.get(partition), record);
-        });
+    generate(record -> {
+      int partition = Math.floorMod(record.key().hashCode(), partitions);
+      answer += kind.update(stores.get(partition), record);
+    });
     driver.close();
     meter.finish(answer);
   }
@@ -93,11 +92,10 @@ public final class KafkaJobs {
       settings.put("bootstrap.servers", broker.address());
       Meter meter = Meter.start();
       try (var streams = new KafkaStreams(topology(List.of(KafkaStore.values()), true), settings)) {
-        streams.setUncaughtExceptionHandler(
-            error -> {
-              done.completeExceptionally(error);
-              return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
-            });
+        streams.setUncaughtExceptionHandler(error -> {
+          done.completeExceptionally(error);
+          return StreamThreadExceptionResponse.SHUTDOWN_CLIENT;
+        });
         streams.start();
         done.get();
       }

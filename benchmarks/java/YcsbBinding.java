@@ -156,11 +156,10 @@ public final class YcsbBinding extends DB {
 
   private static byte[] encode(Map<String, ByteIterator> record) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    record.forEach(
-        (name, contents) -> {
-          appendWithLength(name.getBytes(UTF_8), bytes);
-          appendWithLength(contents.toArray(), bytes);
-        });
+    record.forEach((name, contents) -> {
+      appendWithLength(name.getBytes(UTF_8), bytes);
+      appendWithLength(contents.toArray(), bytes);
+    });
     return bytes.toByteArray();
   }
 

@@ -12,7 +12,7 @@ if [[ ${1:-} == --fix ]]; then
   shift
 fi
 (($# > 0)) || set -- "$root"/{src,tests,examples,benchmarks}
-formatter=$(artifact com.google.googlejavaformat:google-java-format:1.28.0:jar:all-deps)
+formatter=$(artifact com.google.googlejavaformat:google-java-format:2.0.0:jar:all-deps)
 checkstyle=$(class_path "$root/cmake/java/checkstyle.pom")
 
 find "$@" -name '*.java' -print0 | xargs -0 java "${quick_jvm[@]}" -jar "$formatter" "${mode[@]}" ||

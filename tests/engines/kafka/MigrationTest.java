@@ -69,9 +69,8 @@ class MigrationTest extends BrokerFixture {
       assertTrue(
           output
               .lines()
-              .anyMatch(
-                  line ->
-                      line.matches(".*RocksDBException(?=.*lissom import)(?=.*state directory).*")),
+              .anyMatch(line ->
+                  line.matches(".*RocksDBException(?=.*lissom import)(?=.*state directory).*")),
           output);
     }
   }

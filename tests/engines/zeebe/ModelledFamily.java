@@ -103,9 +103,8 @@ final class ModelledFamily {
 
   void compareAll() {
     NavigableMap<Long, String> stored = new TreeMap<>();
-    family.forEach(
-        (unused, found) ->
-            stored.put(group.getValue() * ITEMS + item.getValue(), found.toString()));
+    family.forEach((unused, found) ->
+        stored.put(group.getValue() * ITEMS + item.getValue(), found.toString()));
     expect(model, stored, "the whole column family");
   }
 

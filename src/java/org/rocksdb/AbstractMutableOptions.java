@@ -13,11 +13,10 @@ public class AbstractMutableOptions {
   private final Map<String, String> shown = new LinkedHashMap<>();
 
   AbstractMutableOptions(Map<String, Object> changes) {
-    changes.forEach(
-        (key, value) -> {
-          texts.put(key, OptionText.of(value));
-          shown.put(key, value instanceof int[] ? texts.get(key) : value.toString());
-        });
+    changes.forEach((key, value) -> {
+      texts.put(key, OptionText.of(value));
+      shown.put(key, value instanceof int[] ? texts.get(key) : value.toString());
+    });
   }
 
   String[] getKeys() {
@@ -65,16 +64,15 @@ public class AbstractMutableOptions {
     }
 
     final U take(Map<String, String> fields, boolean ignoreUnknown) {
-      fields.forEach(
-          (key, text) -> {
-            if (assign(key, text)) {
-              return;
-            }
-            if (!ignoreUnknown) {
-              throw new IllegalArgumentException(key + " is not a mutable option");
-            }
-            unknown.add(new OptionString.Entry(key, text));
-          });
+      fields.forEach((key, text) -> {
+        if (assign(key, text)) {
+          return;
+        }
+        if (!ignoreUnknown) {
+          throw new IllegalArgumentException(key + " is not a mutable option");
+        }
+        unknown.add(new OptionString.Entry(key, text));
+      });
       return self();
     }
 

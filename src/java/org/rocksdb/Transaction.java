@@ -155,11 +155,10 @@ public class Transaction extends RocksObject {
    * released.
    */
   public void rollbackToSavePoint() throws RocksDBException {
-    changeSnapshot(
-        address -> {
-          revert(address); // It may throw RocksDBException.
-          run.snapshots.revert();
-        });
+    changeSnapshot(address -> {
+      revert(address); // It may throw RocksDBException.
+      run.snapshots.revert();
+    });
   }
 
   private byte[] read(ReadOptions options, ColumnFamilyHandle family, byte[] key)

@@ -164,9 +164,8 @@ class OptionsTest {
   private static List<Method> setters(Class<?> type) {
     return Stream.of(type.getMethods())
         .filter(it -> it.getReturnType() == type || it.getName().startsWith("set"))
-        .filter(
-            it ->
-                !it.isBridge() && Stream.of(it.getParameterTypes()).allMatch(OptionsTest::isPlain))
+        .filter(it ->
+            !it.isBridge() && Stream.of(it.getParameterTypes()).allMatch(OptionsTest::isPlain))
         .filter(it -> it.getReturnType() != boolean.class)
         .sorted(Comparator.comparing(Method::toString))
         .toList();
@@ -201,13 +200,12 @@ class OptionsTest {
             String.class,
             directory.toString());
     return Stream.of(member.getParameterTypes())
-        .map(
-            type -> {
-              Object[] constants = type.getEnumConstants();
-              return constants == null
-                  ? samples.get(type)
-                  : constants[Math.min(1 + variant, constants.length - 1)];
-            })
+        .map(type -> {
+          Object[] constants = type.getEnumConstants();
+          return constants == null
+              ? samples.get(type)
+              : constants[Math.min(1 + variant, constants.length - 1)];
+        })
         .toArray();
   }
 

@@ -72,12 +72,11 @@ class TransactionMisuseTest extends TransactionFixture {
     Transaction waiter = locking.beginTransaction(write);
     waiter.setLockTimeout(-1);
     FutureTask<Void> waiting =
-        new FutureTask<>(
-            () -> {
-              waiter.put(A, B);
-              waiter.commit();
-              return null;
-            });
+        new FutureTask<>(() -> {
+          waiter.put(A, B);
+          waiter.commit();
+          return null;
+        });
     Thread thread = new Thread(waiting);
     thread.start();
     while (Arrays.stream(thread.getStackTrace())
