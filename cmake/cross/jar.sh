@@ -4,8 +4,8 @@
 #
 #   jar.sh WORKDIR [manylinux-x86_64|manylinux-aarch64|musl-x86_64|macos-arm64]...   (default: all)
 #
-# It needs what wheels.sh needs, a JDK and Maven, and reads the same variables. LISSOM_URL is the
-# web address of the repository, for the pom.
+# It needs what wheels.sh needs, JDK 25 and Maven 3.10, and reads the same variables. LISSOM_URL
+# is the web address of the repository, for the pom.
 set -euo pipefail
 
 usage() {
@@ -23,6 +23,7 @@ shift
 for target; do [[ -v platform[$target] ]] || usage; done
 root=$(realpath -- "$here/../..")
 
+"$root/cmake/java/require.sh"
 install_tools
 libraries=()
 for target; do
