@@ -3,14 +3,21 @@
 # java themselves, so that the same classes can run on lissom's jar and on RocksDB's.
 #
 #   LISSOM_JAR   another jar than the one that `./dev java` has built
+#   JAVA_HOME    another JDK than the one in PATH
 
 root=$(realpath -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")
 java_build=$root/build/java
 # shellcheck disable=SC2034  # For the scripts that read this one.
 lissom_jar=${LISSOM_JAR:-$java_build/lissom-rocksdbjni.jar}
-dependency_plugin=org.apache.maven.plugins:maven-dependency-plugin:3.8.1
+dependency_plugin=org.apache.maven.plugins:maven-dependency-plugin:3.11.0
 # These flags halve the processor time of a short run. They do not suit a measurement.
 quick_jvm=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx1g)
+# Without this flag, JDK 24 and later print a warning when a jar loads its native library.
+# shellcheck disable=SC2034  # For the scripts that read this one.
+native_access=--enable-native-access=ALL-UNNAMED
+
+# Maven, Gradle and CMake prefer JAVA_HOME to PATH, so our scripts do the same.
+[[ -z ${JAVA_HOME:-} ]] || PATH=$JAVA_HOME/bin:$PATH
 
 fail() {
   echo "${0##*/}: $*" >&2
@@ -43,7 +50,7 @@ class_path() { dependencies "$@" | grep -v 'rocksdbjni-[^/]*$' | paste -s -d : -
 # rocksdb_jar POM [MAVEN_ARGUMENT...] prints the jar of RocksDB that it depends on.
 rocksdb_jar() { dependencies "$@" | grep -E '/f?rocksdbjni-[^/]*$'; }
 
-junit_jar() { artifact org.junit.platform:junit-platform-console-standalone:1.14.5; }
+junit_jar() { artifact org.junit.platform:junit-platform-console-standalone:6.1.3; }
 
 # compile_java OUTPUT CLASS_PATH SOURCE_OR_FOLDER... empties OUTPUT first. The two warnings
 # that are off are about the jars of others.

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the first example outside the checkout, on the jar that `./dev java` has installed: as it
 # is, as a module, and beside Kafka Streams and Flink with the lines of docs/java.md for Maven and
-# for Gradle. Gradle comes from conda-forge, so that step needs micromamba.
+# for Gradle. Gradle comes from conda-forge, so that step needs micromamba. It runs on Java 25
+# since version 9.1.
 #
 #   java_projects.sh [example|module|maven|gradle]...   (default: all)
 set -euo pipefail
@@ -40,7 +41,8 @@ step_module() {
   echo 'module first { requires rocksdbjni; }' >src/main/java/module-info.java
   sed -i '1i package first;' src/main/java/First.java
   javac "${quick_jvm[@]/#/-J}" --module-path "$lissom_jar" -d classes src/main/java/*.java
-  runs_on_lissom java "${quick_jvm[@]}" --module-path "classes:$lissom_jar" --module first/first.First zoo
+  runs_on_lissom java "${quick_jvm[@]}" --enable-native-access=rocksdbjni \
+    --module-path "classes:$lissom_jar" --module first/first.First zoo
 }
 
 step_maven() {
@@ -54,7 +56,7 @@ step_maven() {
 step_gradle() {
   local home=$java_build/gradle
   [[ -x $home/bin/gradle ]] ||
-    micromamba create -q -y -p "$home" --override-channels -c conda-forge --no-deps gradle
+    micromamba create -q -y -p "$home" --override-channels -c conda-forge --no-deps 'gradle>=9.1'
   enter_project gradle
   touch settings.gradle.kts
   cat >build.gradle.kts <<END

@@ -16,6 +16,7 @@ mkdir -p "$work"
 step_lint() {
   "$root/cmake/java/lint.sh"
   # Here and not in the pom, because a warning of a newer JDK must not stop a user's build.
+  # The target is this JDK's version instead of 8, so that javac reports what has been deprecated since.
   compile_java "$work/lint" "$work/lint" "$java_build/jar/sources" "$root/examples/java/first"
 }
 
@@ -35,7 +36,8 @@ step_unit() {
   references=$(rocksdb_jars | paste -s -d : -)
   libraries=$lissom_jar:$(junit_jar)
   compile_java "$work/unit" "$libraries" "$here/org"
-  timeout --foreground 20m java "${quick_jvm[@]}" -Xcheck:jni -ea -XX:ErrorFile="$work/crash.log" \
+  timeout --foreground 20m java "${quick_jvm[@]}" "$native_access" -Xcheck:jni -ea \
+    -XX:ErrorFile="$work/crash.log" \
     -Dlissom.rocksdb.jars="$references" -Dlissom.released.data="$root/tests/testdata/released" \
     -cp "$work/unit:$libraries" \
     org.junit.platform.console.ConsoleLauncher execute \
@@ -47,7 +49,8 @@ step_unit() {
 
 random_calls() {  # random_calls JAR SEED [FLAG_OF_JAVA...]
   rm -rf "$work/databases" && mkdir "$work/databases"
-  timeout --foreground 30m java "${quick_jvm[@]}" -XX:ErrorFile="$work/crash.log" "${@:3}" \
+  timeout --foreground 30m java "${quick_jvm[@]}" "$native_access" \
+    -XX:ErrorFile="$work/crash.log" "${@:3}" \
     -cp "$work/compare:$1" compare.RandomCalls "$work/databases" "$2" $(((${LISSOM_SCALE:-100} + 9) / 10))
   rm -rf "$work/databases"
 }

@@ -58,6 +58,7 @@ final class Call implements AutoCloseable {
   }
 
   /** Also loads the native library if that is still to do. */
+  @SuppressWarnings("deprecation") // Java 8 lacks Thread.threadId.
   static Call begin() {
     Callbacks.checkMayCall();
     int first = (int) Thread.currentThread().getId();

@@ -57,6 +57,7 @@ public class NativeLibraryLoader {
     initialized = true;
   }
 
+  @SuppressWarnings("restricted") // The manual tells users how to grant native access.
   private static void unpackAndLoad(Path directory) throws IOException {
     String suffix = Environment.isMac() ? ".dylib" : ".so";
     Path file = Files.createTempFile(directory.toAbsolutePath(), "liblissom-java-", suffix);

@@ -18,6 +18,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
    * Creates an empty batch. The comparator is for calls that name neither a database nor a column
    * family, and {@code overwrites} affects only a {@link WBWIRocksIterator}.
    */
+  @SuppressWarnings("this-escape") // register() calls nothing that a subclass can override.
   public WriteBatchWithIndex(AbstractComparator comparator, int reservedBytes, boolean overwrites) {
     NativeLibraryLoader.load();
     this.overwrites = overwrites;

@@ -14,6 +14,7 @@ record ChildJvm(int exitCode, String output) {
   static ChildJvm run(Path directory, String... arguments) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add("--enable-native-access=ALL-UNNAMED");
     command.addAll(
         List.of("-Xcheck:jni", "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-cp"));
     command.add(placeOf(RocksDB.class) + ":" + placeOf(ChildJvm.class));
