@@ -62,6 +62,7 @@ prepare() {
       ;;
   esac
   pom=${pom:-$root/tests/engines/$engine/pom.xml}
+  use_jdk_for "$engine" "$(sed -n "s|.*<$engine.version>\(.*\)<.*|\1|p" "$pom")"
   jar[rocksdb]=$(rocksdb_jar "$pom" "${profile[@]}")
   classes=$scratch/$engine:$(class_path "$pom" "${profile[@]}")
   [[ -d $scratch/$engine ]] ||
@@ -75,7 +76,7 @@ clear_data() {
 
 # Prints the seconds, the MiB and the answer of one run.
 measure() {  # measure JAR ARGUMENT...
-  if ! java "-Xms$heap" "-Xmx$heap" -XX:+AlwaysPreTouch -XX:+UseSerialGC \
+  if ! java "-Xms$heap" "-Xmx$heap" -XX:+AlwaysPreTouch -XX:+UseSerialGC "$native_access" \
     -XX:-UseDynamicNumberOfCompilerThreads -Djava.io.tmpdir="$scratch/run/tmp" \
     -cp "$1:$classes" "${program[@]}" "${@:2}" &>"$scratch/output" ||
     ! grep -a '^measured ' "$scratch/output" | cut -d ' ' -f 2-; then

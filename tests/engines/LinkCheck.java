@@ -94,7 +94,7 @@ public final class LinkCheck {
   private void checkUser(ClassNode type) {
     user = type;
     Remapper eachClassName =
-        new Remapper() {
+        new Remapper(Opcodes.ASM9) {
           @Override
           public String map(String name) {
             if (name.startsWith(PACKAGE)) {

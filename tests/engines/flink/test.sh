@@ -116,5 +116,6 @@ step_expiry() {
 }
 
 for version in ${FLINK_VERSIONS:-1.20.5 2.3.0}; do
+  use_jdk_for flink "$version"
   run_steps "links suites recovery modes expiry" "${@:2}"
 done

@@ -59,12 +59,12 @@
         <dependency>
           <groupId>org.junit.jupiter</groupId>
           <artifactId>junit-jupiter</artifactId>
-          <version>5.14.2</version>
+          <version>5.14.5</version>
         </dependency>
         <dependency>
           <groupId>org.junit.platform</groupId>
           <artifactId>junit-platform-launcher</artifactId>
-          <version>1.14.2</version>
+          <version>1.14.5</version>
         </dependency>
         <dependency>
           <groupId>org.mockito</groupId>

@@ -51,6 +51,7 @@ step_migration() {
 
 for version in ${KAFKA_VERSIONS:-4.4.0 3.9.1}; do
   echo "-- Kafka Streams $version"
+  use_jdk_for kafka "$version"
   project=("$here/pom.xml" "-Dkafka.version=$version")
   programs=("${project[@]}" -Pprograms)
   run_steps "links suites example recovery migration" "${@:2}"

@@ -24,13 +24,14 @@ of_spark() {  # of_spark VERSION FUNCTION [MAVEN_ARGUMENT...]
 }
 
 spark_java() {
-  env -C "$scratch" timeout --foreground 3600 java "${quick_jvm[@]}" "@$here/jvm.flags" \
-    -Djava.io.tmpdir="$scratch" "$@"
+  env -C "$scratch" timeout --foreground 3600 java "${quick_jvm[@]}" "$native_access" \
+    "@$here/jvm.flags" -Djava.io.tmpdir="$scratch" "$@"
 }
 
 step_links() {
   local version modules
   for version in $versions; do
+    use_jdk_for spark "$version"
     modules=$(of_spark "$version" dependencies | grep '/spark-[^/]*$' | paste -s -d : -)
     check_links "$jar" "$modules"
   done
@@ -38,6 +39,7 @@ step_links() {
 
 step_suite() {
   local libraries report=$work/spark-suite.log
+  use_jdk_for spark "$suite_version"
   libraries=$(of_spark "$suite_version" class_path -Psuite)
   begin_runs "spark-$suite_version"
   expect_status 0 spark_java -ea -Dspark.testing=true -cp "$jar:$libraries" \
@@ -60,6 +62,7 @@ step_recovery() {
   local -a changelog=("$store.rocksdb.changelogCheckpointing.enabled=true"
     "$store.minDeltasForSnapshot=3" "$store.maintenanceInterval=500ms")
   for version in $versions; do
+    use_jdk_for spark "$version"
     libraries=$(of_spark "$version" class_path)
     rocksdb=$(of_spark "$version" rocksdb_jar)
     begin_runs "spark-$version"

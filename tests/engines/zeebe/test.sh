@@ -4,8 +4,6 @@
 #   test.sh JAR [links] [recovery] [refusal]
 #
 #   ZEEBE_VERSIONS   the versions to test. Each needs a folder here, such as 8.8.
-#
-# Zeebe needs JDK 21 or later. If /usr/lib/jvm has none, micromamba installs one from conda-forge.
 set -euo pipefail
 here=$(realpath -- "$(dirname -- "$0")")
 # shellcheck source=tests/engines/recovery.sh
@@ -17,40 +15,27 @@ versions=${ZEEBE_VERSIONS:-8.8.0 8.10.0}
 # Calls a function such as class_path for that version.
 of_zeebe() { "$2" "$here/pom.xml" -Dzeebe.version="$1"; }  # of_zeebe VERSION FUNCTION
 
-# Prints the folder that has the programs of a suitable JDK.
-find_jdk() {
-  local home
-  for home in /usr/lib/jvm/*; do
-    if [[ -x $home/bin/javac ]] && grep -qsE '^JAVA_VERSION="(2[1-9]|[3-9][0-9])' "$home/release"; then
-      echo "$home/bin"
-      return
-    fi
-  done
-  [[ -x $work/jdk-21/lib/jvm/bin/javac ]] ||
-    micromamba create -q -y -p "$work/jdk-21" --override-channels -c conda-forge openjdk=21 >&2
-  echo "$work/jdk-21/lib/jvm/bin"
-}
-
 step_links() {
   local version modules
-  tools >/dev/null  # The other engines share the tools, so the default JDK must compile them.
   for version in $versions; do
+    use_jdk_for zeebe "$version"
     modules=$(of_zeebe "$version" dependencies | grep '/zeebe-[^/]*$' | paste -s -d : -)
-    PATH=$jdk:$PATH check_links "$jar" "$modules"
+    check_links "$jar" "$modules"
   done
 }
 
 broker() {  # broker JAR DATA_DIRECTORY
-  env -C "$scratch" timeout --foreground 600 "$jdk/java" "${quick_jvm[@]}" \
-    --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --enable-native-access=ALL-UNNAMED \
+  env -C "$scratch" timeout --foreground 600 java "${quick_jvm[@]}" \
+    --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED "$native_access" \
     -Djava.io.tmpdir="$scratch" -cp "$1:$libraries:$scratch/classes" \
     io.lissom.engines.RecoveryPartition "$seed" "$scratch/$2"
 }
 
 prepare_broker() {  # prepare_broker VERSION
+  use_jdk_for zeebe "$1"
   libraries=$(of_zeebe "$1" class_path)
   begin_runs "zeebe-$1"
-  PATH=$jdk:$PATH compile_java "$scratch/classes" "$libraries:$jar" \
+  compile_java "$scratch/classes" "$libraries:$jar" \
     "$here"/*.java "$here/${1%.*}" "$here/../Crash.java"
 }
 
@@ -81,5 +66,4 @@ step_refusal() {
   done
 }
 
-jdk=$(find_jdk)
 run_steps "links recovery refusal" "${@:2}"
