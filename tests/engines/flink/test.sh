@@ -34,8 +34,9 @@ install_flink() {
   home=$work/flink-$version
   [[ ! -d $home ]] || return 0
   python3 -m venv "$scratch/python"
+  # Flink has no wheels for the latest Python. Any wheel will do, because we run none of its Python.
   "$scratch/python/bin/pip" install --quiet --no-deps --no-compile --target "$scratch/packages" \
-    "apache-flink==$version" "apache-flink-libraries==$version"
+    --python-version 3.11 "apache-flink==$version" "apache-flink-libraries==$version"
   zip -q -d "$scratch/packages/pyflink/lib/flink-dist-$version.jar" 'web/*'
   mv "$scratch/packages/pyflink" "$home"
 }
