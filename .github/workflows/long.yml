@@ -38,13 +38,23 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates git
+          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: contains(fromJSON('["jar", "java", "packages", "systems", "wheels", "workflows"]'), matrix.stage)
+      - if: contains(fromJSON('["jar", "packages", "systems", "wheels", "workflows"]'), matrix.stage)
         uses: mamba-org/setup-micromamba@v3
+      - if: matrix.stage == 'jar' || matrix.stage == 'java'
+        uses: ./.github/actions/java
+      - if: matrix.stage == 'languages'
+        uses: actions/setup-go@v6
+        with:
+          go-version-file: examples/go/go.mod
+      - if: matrix.stage == 'languages'
+        uses: actions-rust-lang/setup-rust-toolchain@v1
+        with:
+          components: clippy, rustfmt
       - run: .ci/long "$STAGE"
         env:
           STAGE: ${{ matrix.stage }}

@@ -36,6 +36,7 @@ jobs:
           name: dist
           path: build/long/cross/dist
           if-no-files-found: error
+      - uses: ./.github/actions/java
       - run: .ci/long jar
         env:
           LISSOM_URL: ${{ github.server_url }}/${{ github.repository }}

@@ -149,7 +149,8 @@ write "$home/abseil_project/CMakeLists.txt" <"$here/abseil/CMakeLists.txt"
 # Since 1.2.4, musl declares off64_t only with this macro.
 build abseil "$home/abseil_project" -DABSEIL_SOURCE="$home/abseil" -DCMAKE_CXX_FLAGS=-D_LARGEFILE64_SOURCE
 build zstd "$sources/libzstd/build/cmake" -DZSTD_{BUILD_PROGRAMS,BUILD_SHARED,LEGACY_SUPPORT,MULTITHREAD_SUPPORT}=OFF
-build xxhash "$sources/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF
+# Debian's xxHash asks for the policies of CMake 2.8, which CMake 4 rejects.
+build xxhash "$sources/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF -DCMAKE_POLICY_VERSION_MINIMUM=3.5
 cp "$sources/abseil/LICENSE" "$prefix/licenses/abseil"
 cp "$sources/xxhash/LICENSE" "$prefix/licenses/xxhash"
 # zstd's builder of dictionaries has a file whose first comment is a licence of its own.
