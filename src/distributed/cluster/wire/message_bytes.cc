@@ -463,60 +463,36 @@ absl::StatusOr<Body> DecodeChecked(Proto* from) {
 }
 
 absl::StatusOr<Body> DecodeBody(proto::Message* from) {
-  switch (from->body_case()) {
-    case proto::Message::kPromise:
-      return DecodeChecked(from->mutable_promise());
-    case proto::Message::kWrite:
-      return DecodeChecked(from->mutable_write());
-    case proto::Message::kRead:
-      return DecodeChecked(from->mutable_read());
-    case proto::Message::kMergeRequest:
-      return DecodeChecked(from->mutable_merge_request());
-    case proto::Message::kClientCall:
-      return DecodeChecked(from->mutable_client_call());
-    case proto::Message::kDone:
-      return DecodeChecked(from->mutable_done());
-    case proto::Message::kFound:
-      return DecodeChecked(from->mutable_found());
-    case proto::Message::kMerged:
-      return DecodeChecked(from->mutable_merged());
-    case proto::Message::kRefused:
-      return DecodeChecked(from->mutable_refused());
-    case proto::Message::kFinished:
-      return DecodeChecked(from->mutable_finished());
-    case proto::Message::kProbe:
-      return DecodeChecked(from->mutable_probe());
-    case proto::Message::kProbed:
-      return DecodeChecked(from->mutable_probed());
-    case proto::Message::kClientAnswer:
-      return DecodeChecked(from->mutable_client_answer());
-    case proto::Message::kCopy:
-      return DecodeChecked(from->mutable_copy());
-    case proto::Message::kList:
-      return DecodeChecked(from->mutable_list());
-    case proto::Message::kListed:
-      return DecodeChecked(from->mutable_listed());
-    case proto::Message::kHeartbeats:
-      return DecodeChecked(from->mutable_heartbeats());
-    case proto::Message::kHealthCheck:
-      return DecodeHealthCheck(from->health_check());
-    case proto::Message::kBackupMessage:
-      return DecodeChecked(from->mutable_backup_message());
-    case proto::Message::kMapMessage:
-      return DecodeChecked(from->mutable_map_message());
-    case proto::Message::kCaughtUp:
-      return DecodeChecked(from->mutable_caught_up());
-    case proto::Message::kSweepQuestion:
-      return DecodeSweep(from->sweep_question());
-    case proto::Message::kSweepAnswer:
-      return DecodeSweep(from->sweep_answer());
-    case proto::Message::kSweepPoll:
-      return DecodeSweep(from->sweep_poll());
-    case proto::Message::kSweepReport:
-      return DecodeSweep(from->sweep_report());
-    case proto::Message::BODY_NOT_SET:
-      break;
-  }
+  if (from->has_promise()) return DecodeChecked(from->mutable_promise());
+  if (from->has_write()) return DecodeChecked(from->mutable_write());
+  if (from->has_read()) return DecodeChecked(from->mutable_read());
+  if (from->has_merge_request())
+    return DecodeChecked(from->mutable_merge_request());
+  if (from->has_client_call())
+    return DecodeChecked(from->mutable_client_call());
+  if (from->has_done()) return DecodeChecked(from->mutable_done());
+  if (from->has_found()) return DecodeChecked(from->mutable_found());
+  if (from->has_merged()) return DecodeChecked(from->mutable_merged());
+  if (from->has_refused()) return DecodeChecked(from->mutable_refused());
+  if (from->has_finished()) return DecodeChecked(from->mutable_finished());
+  if (from->has_probe()) return DecodeChecked(from->mutable_probe());
+  if (from->has_probed()) return DecodeChecked(from->mutable_probed());
+  if (from->has_client_answer())
+    return DecodeChecked(from->mutable_client_answer());
+  if (from->has_copy()) return DecodeChecked(from->mutable_copy());
+  if (from->has_list()) return DecodeChecked(from->mutable_list());
+  if (from->has_listed()) return DecodeChecked(from->mutable_listed());
+  if (from->has_heartbeats()) return DecodeChecked(from->mutable_heartbeats());
+  if (from->has_health_check()) return DecodeHealthCheck(from->health_check());
+  if (from->has_backup_message())
+    return DecodeChecked(from->mutable_backup_message());
+  if (from->has_map_message())
+    return DecodeChecked(from->mutable_map_message());
+  if (from->has_caught_up()) return DecodeChecked(from->mutable_caught_up());
+  if (from->has_sweep_question()) return DecodeSweep(from->sweep_question());
+  if (from->has_sweep_answer()) return DecodeSweep(from->sweep_answer());
+  if (from->has_sweep_poll()) return DecodeSweep(from->sweep_poll());
+  if (from->has_sweep_report()) return DecodeSweep(from->sweep_report());
   return absl::DataLossError("a message of an unknown kind");
 }
 

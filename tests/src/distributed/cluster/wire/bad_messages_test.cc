@@ -16,7 +16,8 @@ using ::testing::HasSubstr;
 
 constexpr Ballot kBallot = {.epoch = 1, .round = 7, .server = 2, .start = 300};
 
-// A good message that `spoil` makes bad, and words of the error.
+// `spoil` gets a good message without a body, and makes a bad one of it. The
+// error must have these words.
 struct BadMessage {
   const char* words;
   std::function<void(proto::Message*)> spoil;
@@ -30,7 +31,6 @@ std::string ErrorOf(const std::function<void(proto::Message*)>& spoil) {
   message->set_call_start(1);
   message->set_call_number(1);
   message->set_sent(1);
-  message->mutable_done();
   spoil(message);
   return ErrorOfBody(frame.SerializePartialAsString());
 }
@@ -107,8 +107,12 @@ std::vector<BadMessage> BadMessages() {
          reply->set_number(0);
          reply->add_values(long_value);
        }},
-      {"unknown kind", [](auto* m) { m->clear_body(); }},
-      {"partition 65536", [](auto* m) { m->set_partition(65536); }},
+      {"unknown kind", [](auto*) {}},
+      {"partition 65536",
+       [](auto* m) {
+         m->mutable_done();
+         m->set_partition(65536);
+       }},
       {"not a ballot", [](auto* m) { m->mutable_promise()->set_ballot(""); }},
       {"not a ballot",
        [=](auto* m) { m->mutable_promise()->set_ballot(ballot + "x"); }},

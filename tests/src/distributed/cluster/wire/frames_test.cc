@@ -412,6 +412,7 @@ TEST(FrameReader, NamesWhatIsWrongWithAFrame) {
   frame.mutable_messages();
   EXPECT_THAT(ErrorOfBody(frame.SerializeAsString()),
               HasSubstr("without messages"));
+  frame.Clear();
   frame.mutable_refusal()->set_code(-1);
   frame.mutable_refusal()->set_text("why");
   const std::string refusal = frame.SerializeAsString();
