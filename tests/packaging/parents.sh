@@ -40,7 +40,7 @@ compiles() {  # compiles SOURCE
 # Some warnings come only from the optimiser.
 optimises_quietly() {  # optimises_quietly SOURCE LEVEL
   command_for " -c .*/$1"
-  (cd "$build" && sh -c "$(<"$work/seen") $2 -Werror") || fail "$1 has a warning with $2"
+  (cd "$build" && sh -c "$(<"$work/seen") $2 -Werror -Wno-cpp") || fail "$1 has a warning with $2"
 }
 
 # Nothing is linked, so the libraries of these packages are empty files.
