@@ -8,7 +8,8 @@ endif()
 
 # The results, and the reports made from them. Needs no engine.
 lissom_library(compare_result
-  COLD machine.cc merge.cc processes.cc protocol.cc reports.cc result.cc result_json.cc
+  SRCS reports.cc
+  COLD machine.cc merge.cc processes.cc protocol.cc result.cc result_json.cc
        shape_summary.cc statistics.cc summary.cc terminal_report.cc volume_summary.cc
   DEPS lissom::util lissom::child_process lissom::terminal absl::status absl::statusor
        absl::strings absl::str_format absl::time)
