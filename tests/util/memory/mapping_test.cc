@@ -72,6 +72,11 @@ bool NeighboursMerge() {
 }
 
 TEST(Mapping, NeighboursMergeDownwardsAndUpwards) {
+#if defined(__has_feature)
+#if __has_feature(thread_sanitizer)
+  GTEST_SKIP() << "the sanitizer adds its own mappings for each new one";
+#endif
+#endif
   EXPECT_TRUE(NeighboursMerge());
 #if defined(__has_feature)
 #if __has_feature(address_sanitizer)
