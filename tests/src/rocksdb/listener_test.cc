@@ -24,6 +24,13 @@
 namespace lissom::listener_test {
 namespace {
 
+// libstdc++ 16 may end a wait in compiled code, where the thread sanitizer does
+// not see that the wait orders the threads. It does see the load in try_wait.
+void Await(const std::latch& latch) {
+  latch.wait();
+  EXPECT_TRUE(latch.try_wait());
+}
+
 using c_helpers::ErrorOf;
 using c_helpers::Owned;
 using ::testing::HasSubstr;
@@ -174,14 +181,14 @@ TEST_F(CListener, MayWriteAndFlush) {
   };
   ASSERT_EQ(OpenWith({"a"}), "");
   ASSERT_EQ(Flush(), "");
-  done.wait();
+  Await(done);
   Close();
 }
 
 TEST_F(CListener, MayWaitForTheCallerOfAFlushAndWriteDuringTheClose) {
   std::latch flushed(1);
   after_flush_ = [&](rocksdb_t* db) {
-    flushed.wait();
+    Await(flushed);
     while (ErrorOf(rocksdb_put, db, write_, "b", 1u, "", 0u).empty()) {
       std::this_thread::yield();
     }
@@ -221,7 +228,7 @@ TEST_F(CListener, HearsOfTheStallsOfEachFamily) {
                 released.data(), c_helpers::Keep,
                 [](void* latches, int, const char*, size_t, const char* value,
                    size_t, char**, size_t*, unsigned char*) -> unsigned char {
-                  static_cast<std::latch*>(latches)[value[0] - '0'].wait();
+                  Await(static_cast<std::latch*>(latches)[value[0] - '0']);
                   return 0;
                 },
                 c_helpers::Name),
@@ -282,7 +289,7 @@ TEST_F(CListener, CanResetTheErrorOfAFlush) {
   std::latch flush_has_failed(1);
   std::latch is_reset(1);
   after_error_ = [&](rocksdb_status_ptr_t* error) {
-    flush_has_failed.wait();
+    Await(flush_has_failed);
     faulty->DisarmAll();
     rocksdb_reset_status(error);
     is_reset.count_down();
@@ -294,7 +301,7 @@ TEST_F(CListener, CanResetTheErrorOfAFlush) {
                .error_number = EACCES});
   EXPECT_NE(Flush(), "");
   flush_has_failed.count_down();
-  is_reset.wait();
+  Await(is_reset);
   const std::string lines = TakeLines();
   EXPECT_THAT(lines, testing::ContainsRegex("error 0 .*sst"));
   EXPECT_THAT(lines, Not(HasSubstr("flushed")));
@@ -315,7 +322,7 @@ TEST_F(CListener, HearsOfWorkDuringTheOpenOnAnotherThread) {
   std::latch is_heard(1);
   std::once_flag once;
   before_compaction_ = [&](rocksdb_t* db) {
-    is_open.wait();
+    Await(is_open);
     std::call_once(once, [&] {
       EXPECT_EQ(db, db_);
       is_heard.count_down();
@@ -325,7 +332,7 @@ TEST_F(CListener, HearsOfWorkDuringTheOpenOnAnotherThread) {
   ASSERT_EQ(OpenFamilies(std::vector<const rocksdb_options_t*>(50, options_)),
             "");
   is_open.count_down();
-  is_heard.wait();
+  Await(is_heard);
   Close();
 }
 
@@ -334,7 +341,7 @@ TEST_F(CListener, HearsNothingAfterItHasClosedTheDatabase) {
   std::promise<void> has_ended;
   const std::future<void> end = has_ended.get_future();
   after_flush_ = [&](rocksdb_t*) {
-    has_returned.wait();
+    Await(has_returned);
     EXPECT_EQ(Put("b", ""), "");
     EXPECT_EQ(Flush(), "");  // Its events stay in the queue.
     TakeLines();
