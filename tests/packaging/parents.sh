@@ -96,7 +96,8 @@ shows -DOWN_xxhash
 command_for ' -c .*/db/repair/table_salvage.cc'
 shows -DOWN_zstd
 compiles consumer/main.cc
-shows '-std=(c|gnu)\+\+20'
+# It has compiled, so it is at least C++20. GCC 16 needs no flag for that.
+lacks '-std=(c|gnu)\+\+(1|2[^0])'
 lacks '-fexceptions|-frtti'
 
 touch "$build"/_deps/lissom-build/liblissom{,-testing}.a
