@@ -128,7 +128,9 @@ build() {  # build NAME SOURCE CMAKE_ARGUMENT...
   local flags="${LISSOM_CROSS_FLAGS:--O2} -DNDEBUG -ffile-prefix-map=$work/="
   ccache=$(command -v ccache || true)
   {
+    # Debian's zstd and xxHash ask for the policies of CMake 2.8, which CMake 4 rejects.
     cmake -S "$2" -B "$home/build/$1" -G Ninja --toolchain "$home/toolchain.cmake" \
+      -DCMAKE_POLICY_VERSION_MINIMUM=3.5 \
       -DCMAKE_BUILD_TYPE=Release -DCMAKE_{C,CXX}_FLAGS_RELEASE="$flags" \
       -DCMAKE_{C,CXX}_COMPILER_LAUNCHER="$ccache" -DCMAKE_POSITION_INDEPENDENT_CODE=ON \
       -DBUILD_SHARED_LIBS=OFF -DCMAKE_INSTALL_PREFIX="$prefix" -DCMAKE_INSTALL_LIBDIR=lib "${@:3}" &&
@@ -149,8 +151,7 @@ write "$home/abseil_project/CMakeLists.txt" <"$here/abseil/CMakeLists.txt"
 # Since 1.2.4, musl declares off64_t only with this macro.
 build abseil "$home/abseil_project" -DABSEIL_SOURCE="$home/abseil" -DCMAKE_CXX_FLAGS=-D_LARGEFILE64_SOURCE
 build zstd "$sources/libzstd/build/cmake" -DZSTD_{BUILD_PROGRAMS,BUILD_SHARED,LEGACY_SUPPORT,MULTITHREAD_SUPPORT}=OFF
-# Debian's xxHash asks for the policies of CMake 2.8, which CMake 4 rejects.
-build xxhash "$sources/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF -DCMAKE_POLICY_VERSION_MINIMUM=3.5
+build xxhash "$sources/xxhash/cmake_unofficial" -DXXHASH_BUILD_XXHSUM=OFF
 cp "$sources/abseil/LICENSE" "$prefix/licenses/abseil"
 cp "$sources/xxhash/LICENSE" "$prefix/licenses/xxhash"
 # zstd's builder of dictionaries has a file whose first comment is a licence of its own.
