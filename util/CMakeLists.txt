@@ -9,13 +9,13 @@ lissom_library(util
   SRCS coding.cc comparator.cc hash.cc hash_avx2.cc merge_operator.cc pinned_value.cc random.cc strings.cc
     memory/arena.cc memory/block_cache.cc memory/block_memory.cc memory/compression.cc
     memory/mapping.cc
-    os/posix_file.cc ${system_files}
+    os/kernel_copier.cc os/posix_file.cc os/posix_window.cc ${system_files}
     threads/epoch.cc threads/mutex.cc threads/thread_slot.cc
   COLD error.cc file_id.cc guarded.cc json_line.cc library_version.cc
     memory/chunk_pool.cc memory/memory_limit.cc memory/page_buffer.cc memory/pages_ahead.cc
     os/clock.cc os/descriptor_allowance.cc os/descriptor_retries.cc
     os/file_limit.cc os/file_system.cc os/info_log.cc os/posix_descriptor.cc
-    os/posix_file_lock.cc os/posix_file_system.cc os/posix_mapping.cc os/posix_window.cc
+    os/posix_file_lock.cc os/posix_file_system.cc os/posix_mapping.cc
     os/posix_holes.cc control_groups.cc os/processors.cc os/rate_limiter.cc
     threads/background_thread.cc threads/executor.cc threads/fork.cc threads/on_stop.cc
     os/default_pool.cc threads/pool_executor.cc threads/task_queues.cc threads/thread_pool.cc
@@ -31,6 +31,6 @@ if(LISSOM_BUILD_TESTS)
     random.cc memory/block_memory.cc memory/mapping.cc
     memory/pages_ahead.cc os/clock.cc os/posix_descriptor.cc os/posix_file.cc os/posix_file_lock.cc
     os/posix_file_system.cc os/posix_mapping.cc os/posix_window.cc threads/background_thread.cc
-    os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc
+    os/kernel_copier.cc os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()

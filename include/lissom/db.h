@@ -416,7 +416,7 @@ class LISSOM_EXPORT DB final {
   // just part of a batch.
   absl::Status Flush(const FlushOptions& options, const ColumnFamily& family);
   // Makes every acknowledged write durable, except those with disable_wal.
-  // Other threads can continue to write meanwhile, unless map_wal is set.
+  // Other threads can continue to write meanwhile.
   absl::Status SyncWal();
   // Compacts all keys from `begin` to `end` inclusive, and returns when that is
   // done. A bound of nullopt or nullptr leaves that side open. All entries in

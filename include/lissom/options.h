@@ -286,19 +286,18 @@ struct DBOptions {
   // This option is not saved with the database.
   uint64_t wal_bytes_per_sync = 0;
 
-  // Append small writes to the WAL through a memory mapping, without a system
-  // call. They still survive a crash of the process, and synced writes are just
-  // as durable. However, a disk I/O error, or another program that truncates
-  // the WAL, can then kill the process with SIGBUS instead of failing a write.
-  // The WAL is mapped only on ext4, XFS and tmpfs; elsewhere this option has no
-  // effect.
+  // Store small writes directly into a memory mapping of the WAL, without a
+  // system call. They still survive a crash of the process, and synced writes
+  // are just as durable. However, a disk I/O error, or another program that
+  // truncates the WAL, can then kill the process with SIGBUS instead of failing
+  // a write. The WAL is mapped only on ext4, XFS and tmpfs; elsewhere this
+  // option has no effect.
   //
-  // Writes of up to 2 KiB use the mapping, except for the first 64 KiB after
-  // each sync. A full disk does not cause SIGBUS, because only preallocated
-  // space is mapped. On XFS, however, a reflink copy of an open WAL file, which
-  // a plain `cp` makes, undoes that preallocation. After the file system has
-  // failed, up to 64 KiB of unsynced writes may still be acknowledged. With
-  // this option, kill -9 is more likely to leave a partial record, which
+  // Writes of up to 16 KiB use the mapping, except for the first 64 KiB after
+  // each sync or larger write. A full disk does not cause SIGBUS, because only
+  // preallocated space is mapped. On XFS, however, a reflink copy of an open
+  // WAL file, which a plain `cp` makes, undoes that preallocation. With this
+  // option, kill -9 is more likely to leave a partial record, which
   // WalRecoveryMode::kAbsolute rejects.
   bool map_wal = false;
 

@@ -1,6 +1,6 @@
-// Power cuts with Options::map_wal. The memory file system of crash_test maps
-// nothing, so here the database writes real files, and the test computes what a
-// power cut might leave of its logs.
+// Power loss while a WAL is mapped, with and without Options::map_wal. The
+// memory file system of crash_test maps nothing, so here the database writes
+// real files, and the test computes what power loss might leave of its WALs.
 //
 // The kernel may write a mapped page at any moment, even during a store. So
 // each page has any of the contents that it had since the last fdatasync of its
@@ -93,23 +93,31 @@ Options OptionsFor(uint64_t seed) {
   return options;
 }
 
-class MappedLogCrash : public ::testing::Test {
+class MappedLogCrash : public ::testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get())) {
+    if (!FileWindow::IsSafeFor(directory.get()) || !KernelCopier().Open()) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     LogsByName().clear();
     Options options = OptionsFor(seed_);
-    options.map_wal = true;
+    options.map_wal = GetParam();
+    options.write_buffer_size = Stretched(400 << 10);
     db_ = DB::Open(options, path_).value();
   }
 
+  // Without map_wal, a WAL is mapped only after a longer run of records.
+  static size_t Stretched(size_t bytes) {
+    return GetParam() ? bytes
+                      : bytes * FileWindow::kRunBeforeCopies /
+                            FileWindow::kRunBeforeStores;
+  }
   // A few values are too large for the mapping.
   void Write(bool sync) {
     std::string value = Key(values_.size());
-    value.resize(random_.Uniform(random_.OneIn(50) ? 9000 : 500),
+    const size_t usual = random_.OneIn(50) ? 9000 : Stretched(500);
+    value.resize(random_.OneIn(1000) ? 20'000 : random_.Uniform(usual),
                  static_cast<char>(random_.Uniform(256)));
     ASSERT_EQ(db_->Put({.sync = sync}, Key(values_.size()), value),
               absl::OkStatus());
@@ -169,7 +177,7 @@ class MappedLogCrash : public ::testing::Test {
   std::vector<std::string> values_;  // Of the acknowledged writes.
 };
 
-TEST_F(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
+TEST_P(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
   size_t synced = 0;
   int mapped_syncs = 0;
   int mapped_cuts = 0;  // Those that kept some unsynced writes, and lost some.
@@ -177,7 +185,7 @@ TEST_F(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
   for (; cuts < Scaled(100) || mapped_syncs < 2 || mapped_cuts < 5; ++cuts) {
     ASSERT_LT(cuts, Scaled(100) + 300) << "the log is hardly ever mapped";
     for (uint64_t n = random_.Uniform(80); n > 0; --n) Write(/*sync=*/false);
-    // A log is mapped only if syncs are at least 64 KiB apart.
+    // A log is mapped only if syncs are far apart.
     if (random_.OneIn(12)) {
       if (IsMapped()) ++mapped_syncs;
       if (random_.OneIn(2)) {
@@ -196,6 +204,8 @@ TEST_F(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
   std::printf("%d cuts, of which %d lost a part of a mapped log\n",
               static_cast<int>(cuts), mapped_cuts);
 }
+
+INSTANTIATE_TEST_SUITE_P(CopiesAndStores, MappedLogCrash, testing::Bool());
 
 }  // namespace
 }  // namespace lissom::mapped_log_crash_test

@@ -80,7 +80,7 @@ compile() {
 # Two tests cannot pass under qemu-user, whatever processor it emulates. It chooses the
 # addresses of mappings itself, and it ignores MADV_POPULATE_WRITE.
 need_a_kernel=Mapping.NeighboursMergeDownwardsAndUpwards
-need_a_kernel+=:FileWindowTest.PagesThatTheKernelCannotProvideAreNotMapped
+need_a_kernel+=:FileWindowSafety.PagesThatTheKernelCannotProvideAreNotPrepared
 
 run_tests() {
   GTEST_FILTER=-$need_a_kernel \

@@ -1,5 +1,5 @@
 // Reads and writes files with plain system calls: pread, pwritev and a sync.
-// After AllowMapping, small appends are stores into a FileWindow, and small
+// Small appends to a WAL go through a FileWindow. After AllowMapping, small
 // reads are copies from a FileMapping. After AllowDirectIo, appends are copied
 // into an aligned buffer and written as whole pages.
 #include "util/os/posix_file.h"
@@ -178,20 +178,20 @@ class PosixWritableFile final : public WritableFile {
   [[gnu::flatten]] absl::Status Append(std::span<const std::string_view> pieces,
                                        const IoContext& context) override {
     const bool is_one = pieces.size() == 1 && !pieces[0].empty();
-    if (is_special_ || !is_one || context.kind == IoContext::Kind::kTable) {
+    if (was_direct_ || !is_one || context.kind == IoContext::Kind::kTable) {
       return AppendAny(pieces, context);
     }
-    return AppendOne(pieces[0]);
+    if (context.kind != IoContext::Kind::kWal ||
+        !window_.Append(size_, pieces[0], reserved_)) {
+      return AppendOne(pieces[0]);
+    }
+    size_ += pieces[0].size();
+    return absl::OkStatus();
   }
 
   absl::Status Sync(const IoContext&) override {
     LISSOM_RETURN_IF_ERROR(RemovePadding());
-    // After a sync each store would fault, which is slower than a write. So the
-    // file is mapped again only if no further sync comes soon.
-    if (maps_) {
-      window_.Unmap();
-      next_window_ = size_ + FileWindow::kBytes;
-    }
+    window_.Pause();
     // Not retried, not even after EINTR: a second fsync may report success for
     // pages that the first one lost.
     if (sys::file::SyncData(file_.get()) < 0) {
@@ -229,7 +229,7 @@ class PosixWritableFile final : public WritableFile {
 
   absl::Status Deallocate(uint64_t size, const IoContext&) override {
     size = std::max(size, size_);
-    window_.Unmap();
+    window_.Close();
     reserved_ = std::min(reserved_, size);
     const int result = RetryInterrupted(
         [&] { return ::ftruncate(file_.get(), static_cast<off_t>(size)); });
@@ -242,7 +242,7 @@ class PosixWritableFile final : public WritableFile {
   }
 
   bool MayRepeatAppend() const override { return true; }
-  bool MayAppendDuringSync() const override { return !is_special_; }
+  bool MayAppendDuringSync() const override { return !was_direct_; }
 
   void StartWriteBack() override {
     // A hint: Sync reports the errors.
@@ -252,17 +252,14 @@ class PosixWritableFile final : public WritableFile {
   }
 
   absl::Status Close() override {
-    window_.Unmap();
+    window_.Close();
     absl::Status status = RemovePadding();
     const int error = file_.Close();
     if (error != 0) status.Update(ErrnoError(error, "close", path_));
     return status;
   }
 
-  void AllowMapping() override {
-    is_special_ = maps_ = FileWindow::IsSafeFor(file_.get());
-    next_window_ = 0;
-  }
+  void AllowMapping() override { window_.AllowStores(); }
 
   // A file system that copies on write would need space for RemovePadding, and
   // a Sync that finds the disk full cannot be repeated. So this needs the same
@@ -271,7 +268,7 @@ class PosixWritableFile final : public WritableFile {
     if (size_ != 0 || !FileWindow::IsSafeFor(file_.get())) return;
     direct_.Resize(kDirectIoBufferBytes);
     if (sys::file::SetDirectIo(file_.get(), true) < 0) direct_.Clear();
-    is_special_ = true;
+    was_direct_ = true;
   }
 
  private:
@@ -280,30 +277,6 @@ class PosixWritableFile final : public WritableFile {
                 "only a mapped buffer is aligned");
   static constexpr size_t kMaxPieces = IOV_MAX;  // 1024: 16 KiB of stack.
   static constexpr uint64_t kWriteBackStep = uint64_t{1} << 20;
-  // For more bytes, preparing their pages costs more than a system call.
-  static constexpr size_t kMaxStoredBytes = 2048;
-
-  // Maps the reserved space that follows the appended bytes. After a failure,
-  // appends are written until they reach the next window, so the write that
-  // needs the space reports the error.
-  ABSL_ATTRIBUTE_NOINLINE void MoveWindow() {
-    static constexpr char kZeros[1024] = {};
-    window_.Unmap();
-    const uint64_t end = std::min(
-        reserved_, size_ - size_ % FileWindow::kBytes + FileWindow::kBytes);
-    if (end <= size_) return;
-    next_window_ = end;
-    // Writing zeros first puts the pages into the kernel's cache faster than
-    // faults do, and it fails if the file system accepts no more writes.
-    std::string_view zeros[FileWindow::kBytes / sizeof kZeros];
-    uint64_t left = end - size_;
-    for (std::string_view& piece : zeros) {
-      piece = {kZeros, std::min<size_t>(left, sizeof kZeros)};
-      left -= piece.size();
-    }
-    uint64_t at = size_;
-    if (WritePieces(zeros, &at).ok()) window_.Map(file_.get(), end);
-  }
 
   // Reserves disk space and returns 0 or an errno. The length grows now, so
   // that later syncs need not write it. If signals interrupt the call, it is
@@ -407,27 +380,16 @@ class PosixWritableFile final : public WritableFile {
         return status;
       }
     }
-    const bool is_small =
-        maps_ && pieces.size() == 1 && pieces[0].size() <= kMaxStoredBytes;
-    if (is_small && size_ + pieces[0].size() < window_.end()) {
-      window_.Store(size_, pieces[0]);
-      size_ += pieces[0].size();
-      return absl::OkStatus();
-    }
-    if (pieces.size() == 1 && !pieces[0].empty()) {
-      LISSOM_RETURN_IF_ERROR(AppendOne(pieces[0]));
-    } else {
-      uint64_t at = size_;
-      LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
-      size_ = at;
-    }
+    window_.Pause();
+    uint64_t at = size_;
+    LISSOM_RETURN_IF_ERROR(WritePieces(pieces, &at));
+    size_ = at;
     // Otherwise the device would get tens of megabytes of a table at once, and
     // a sync of the WAL or the manifest would have to wait for them.
     if (context.kind == IoContext::Kind::kTable &&
         size_ - written_back_ >= kWriteBackStep) {
       StartWriteBack();
     }
-    if (is_small && size_ >= next_window_) MoveWindow();
     return absl::OkStatus();
   }
 
@@ -472,15 +434,12 @@ class PosixWritableFile final : public WritableFile {
   uint64_t written_back_ = 0;  // Written, or being written, to the device.
   uint64_t size_limit_ = ProcessFileSizeLimit();  // As it was last read.
   uint64_t reserved_ = 0;  // The disk has space for the bytes before this.
-  bool maps_ = false;
-  // It may map or use direct I/O. One flag keeps Append short for the WAL.
-  bool is_special_ = false;
-  FileWindow window_;         // It never begins after size_.
-  uint64_t next_window_ = 0;  // No window is mapped before size_ reaches this.
+  FileWindow window_{file_.get()};
   // Empty without direct I/O. Between appends it begins with the bytes of the
   // last, incomplete page.
   PageBuffer direct_;
-  bool is_padded_ = false;  // Zeros from direct I/O may follow size_.
+  bool is_padded_ = false;   // Zeros from direct I/O may follow size_.
+  bool was_direct_ = false;  // It stays set if direct I/O has failed.
 };
 
 }  // namespace

@@ -1,70 +1,93 @@
-// FileWindow is a shared mapping of the end of a file. Bytes that are stored in
-// it are in the kernel's cache at once, as after write(2): readers see them,
-// they survive the process, and fdatasync makes them durable.
+// FileWindow appends small records to a WAL through a shared mapping of the
+// file's end, which avoids the write path of the file system. The bytes are in
+// the kernel's cache at once, as after write(2): readers see them, they survive
+// the process, and fdatasync makes them durable.
 //
-// A store cannot return an error. If the kernel cannot provide the page, the
-// process gets SIGBUS. So the owner maps only bytes that it has reserved and
-// written, and unmaps them before it shortens the file.
+//   by default     the kernel copies a record into the window (KernelCopier).
+//                  If it cannot provide the page, the copy fails, and the owner
+//                  writes the record, which reports the real error.
+//   after          the process stores the record itself, without a system call.
+//   AllowStores    If the kernel cannot provide the page, it sends SIGBUS.
 //
-// Threads: thread-compatible.
+// A window covers only reserved space, which is filled with zeros first. That
+// work is wasted if a sync or a large record follows. So a window is mapped
+// only after a run of small records without either, and by default it has at
+// most 25% of the bytes of that run. It has 64 KiB at first, and later 128 KiB.
+//
+// Threads: thread-compatible, except for Pause.
 #ifndef LISSOM_UTIL_OS_POSIX_WINDOW_H_
 #define LISSOM_UTIL_OS_POSIX_WINDOW_H_
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string_view>
 
-#include "util/memory/mapping.h"
+#include "util/os/kernel_copier.h"
 
 namespace lissom {
 
 class FileWindow {
  public:
-  // A window begins at a multiple of this, and is at most this long. Larger
-  // ones are not faster, and the next sync would have to write all of them.
-  static constexpr uint64_t kBytes = kMaxPageBytes;
+  // The length of the run before the first window, without and with stores.
+  static constexpr uint64_t kRunBeforeCopies = uint64_t{256} << 10;
+  static constexpr uint64_t kRunBeforeStores = uint64_t{64} << 10;
 
   // Does the file's file system overwrite in place? Others may need new disk
-  // space for a page that was written back and is stored to again.
+  // space for a page that was written back and is changed again.
   static bool IsSafeFor(int fd);
 
-  FileWindow() = default;
+  // `fd` is open for reading and writing, and outlives the calls of Append.
+  explicit FileWindow(int fd) : fd_(fd) {}
   FileWindow(const FileWindow&) = delete;
   FileWindow& operator=(const FileWindow&) = delete;
-  ~FileWindow() { Unmap(); }
+  ~FileWindow() { Close(); }
 
-  // Maps the window that ends at the offset `end`, instead of the previous one.
-  // If that fails, nothing is mapped. Requires: end > 0.
-  void Map(int fd, uint64_t end);
-  void Unmap();
-  uint64_t end() const { return end_; }  // 0: nothing is mapped.
+  // Turns stores on (Options::map_wal), beginning with the next record.
+  void AllowStores();
 
-  // Stores `bytes` at `offset` of the file, in ascending order, which memcpy
-  // does not promise. So a process that is killed leaves a prefix of them.
-  // Requires: the range is in the window.
-  void Store(uint64_t offset, std::string_view bytes) {
-    constexpr size_t kWord = sizeof(uint64_t);
-    char* const to = memory_ + offset % kBytes;
-    const auto store = [&](size_t at, size_t count) {
-      std::memcpy(to + at, bytes.data() + at, count);
-      std::atomic_signal_fence(std::memory_order_seq_cst);
-    };
-    if (bytes.size() < kWord) {
-      for (size_t at = 0; at < bytes.size(); ++at) store(at, 1);
-      return;
+  // Puts `record` at `offset`, where the last one has ended. The file has disk
+  // space for its first `reserved` bytes. False: the caller must write the
+  // record, and a prefix of it may be in the file already.
+  bool Append(uint64_t offset, std::string_view record, uint64_t reserved) {
+    if (offset + record.size() > end_ ||
+        record.size() > KernelCopier::kMaxBytes ||
+        is_paused_.load(std::memory_order_relaxed)) {
+      if (!Move(offset, record.size(), reserved)) return false;
     }
-    const size_t last = bytes.size() - kWord;
-    for (size_t at = 0; at < last; at += kWord) store(at, kWord);
-    store(last, kWord);
+    char* const to = memory_ + (offset - begin_);
+    if (stores_) {
+      Store(record, to);
+    } else if (!copier_.Copy(record, to)) [[unlikely]] {
+      Pause();
+      return false;
+    }
+    return true;
   }
 
- private:
-  size_t length() const { return (end_ - 1) % kBytes + 1; }
+  // Ends the run of small records. After a sync each page would fault again,
+  // which is slower than a write. Any thread may call this, also during Append.
+  void Pause() { is_paused_.store(true, std::memory_order_relaxed); }
 
+  // Unmaps the window. Call it before the file is shortened or closed.
+  void Close();
+
+ private:
+  static void Store(std::string_view record, char* to);
+  bool Move(uint64_t offset, size_t size, uint64_t reserved);
+  bool Map(uint64_t offset, size_t size, uint64_t reserved);
+  bool WriteZeros(uint64_t begin, uint64_t end) const;
+  void Unmap();
+
+  const int fd_;
   char* memory_ = nullptr;
-  uint64_t end_ = 0;
+  uint64_t begin_ = 0;  // The offset of memory_ in the file.
+  uint64_t end_ = 0;    // 0: nothing is mapped.
+  // No window is mapped before the records reach this offset.
+  uint64_t next_window_ = kRunBeforeCopies;
+  bool stores_ = false;
+  std::atomic<bool> is_paused_{false};  // Relaxed: it only affects speed.
+  KernelCopier copier_;
 };
 
 }  // namespace lissom

@@ -1,13 +1,16 @@
-// Options::map_wal, on the machine's files.
+// WALs that are written through a FileWindow, on the machine's files. The
+// parameter of the tests is Options::map_wal.
 #include <fcntl.h>
 #include <sys/resource.h>
 
 #include <csignal>
+#include <cstdint>
 #include <fstream>
 #include <iterator>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
@@ -24,7 +27,8 @@ namespace lissom::mapped_log_test {
 namespace {
 
 constexpr IoContext kWal{.kind = IoContext::Kind::kWal};
-constexpr int kWrites = 1500;  // They fill several windows.
+constexpr int kWrites = 1500;         // They fill several windows.
+constexpr uint64_t kSpace = 4 << 20;  // It is enough for them.
 
 std::string Contents(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
@@ -34,7 +38,7 @@ std::string Contents(const std::string& path) {
 // Mostly small, of every length; a few are too large for the mapping.
 std::string Value(int i) {
   std::string value = absl::StrCat(i);
-  value.resize(i % 400 == 200 ? 70'000 : i % 300, static_cast<char>(i | 1));
+  value.resize(i % 700 == 200 ? 70'000 : i % 300 * 7, static_cast<char>(i | 1));
   return value;
 }
 
@@ -52,16 +56,16 @@ int Found(DB& db) {
   return i;
 }
 
-class MappedLog : public testing::Test {
+class MappedLog : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get())) {
+    if (!FileWindow::IsSafeFor(directory.get()) || !KernelCopier().Open()) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     options_.create_if_missing = true;
     options_.memory_budget = 64 << 20;
-    options_.map_wal = true;
+    options_.map_wal = GetParam();
   }
 
   std::string Path(const char* name) const {
@@ -75,7 +79,7 @@ class MappedLog : public testing::Test {
   }
   void CreateFile() {
     file_ = FileSystem::Posix()->Create(Path("f"), kWal).value();
-    file_->AllowMapping();
+    if (GetParam()) file_->AllowMapping();
   }
   void Append(int first, int end) {
     for (int i = first; i < end; ++i) {
@@ -93,60 +97,93 @@ class MappedLog : public testing::Test {
   std::string appended_;
 };
 
-TEST_F(MappedLog, OnlyReservedSpaceIsMapped) {
+TEST_P(MappedLog, OnlyReservedSpaceIsMapped) {
   CreateFile();
   Append(0, 100);
   EXPECT_FALSE(IsMapped());
-  ASSERT_OK(file_->Allocate(200'001, kWal));
-  Append(100, 300);
+  ASSERT_OK(file_->Allocate(1'000'001, kWal));
+  Append(100, 800);
   EXPECT_TRUE(IsMapped());
   EXPECT_TRUE(Contents(Path("f")) ==
-              appended_ + std::string(200'001 - appended_.size(), '\0'));
-  Append(300, kWrites);
+              appended_ + std::string(1'000'001 - appended_.size(), '\0'));
+  Append(800, kWrites);
   EXPECT_FALSE(IsMapped());
   EXPECT_TRUE(Contents(Path("f")) == appended_);
 }
 
 // Allocate does this when the disk is full. A store would then raise SIGBUS.
-TEST_F(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
+TEST_P(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
   CreateFile();
-  ASSERT_OK(file_->Allocate(1 << 20, kWal));
-  Append(0, 10);
+  ASSERT_OK(file_->Allocate(kSpace, kWal));
+  Append(0, 800);
+  ASSERT_TRUE(IsMapped());
   ASSERT_OK(file_->TrimToSize(kWal));
-  Append(10, kWrites);
+  Append(800, kWrites);
   EXPECT_TRUE(Contents(Path("f")) == appended_);
 }
 
-TEST_F(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
+TEST_P(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
   CreateFile();
-  ASSERT_OK(file_->Allocate(1 << 20, kWal));
-  Append(0, 10);
-  ASSERT_OK(file_->Sync(kWal));
-  Append(10, 100);
-  EXPECT_FALSE(IsMapped());
-  Append(100, kWrites);
+  ASSERT_OK(file_->Allocate(kSpace, kWal));
+  for (int i = 0; i < 800; i += 20) {
+    ASSERT_OK(file_->Sync(kWal));
+    Append(i, i + 20);
+    EXPECT_FALSE(IsMapped());
+  }
+  Append(800, kWrites);
   EXPECT_TRUE(IsMapped());
   ASSERT_OK(file_->Close());
   EXPECT_FALSE(IsMapped());
   EXPECT_TRUE(Contents(Path("f")).starts_with(appended_));
 }
 
-TEST_F(MappedLog, TheOptionDecidesForEveryLog) {
-  for (const bool map : {Options().map_wal, true}) {
-    options_.map_wal = map;
-    const std::unique_ptr<DB> db = Open("db");
-    for (int log = 0; log < 2; ++log) {
-      ASSERT_OK(db->Put({}, "a", "b"));
-      EXPECT_EQ(IsMapped(), map);
-      ASSERT_OK(db->Flush());
-    }
-    ASSERT_OK(db->Close());
-    EXPECT_FALSE(IsMapped());
+TEST_P(MappedLog, OnlyTheOptionMapsAShortLog) {
+  const std::unique_ptr<DB> db = Open("db");
+  for (int log = 0; log < 2; ++log) {
+    ASSERT_OK(db->Put({}, "a", "b"));
+    EXPECT_EQ(IsMapped(), GetParam());
+    ASSERT_OK(db->Flush());
   }
+  ASSERT_OK(db->Close());
+  EXPECT_FALSE(IsMapped());
   EXPECT_FALSE(Options().map_wal);
 }
 
-TEST_F(MappedLog, WritesSurviveAKill) {
+TEST_P(MappedLog, SmallWritesOfALongLogNeedFewCallsOfWrite) {
+  const auto count_calls = [] {
+    const std::string io = Contents("/proc/thread-self/io");
+    const size_t at = io.find("syscw: ");
+    return at == std::string::npos ? -1 : std::stoll(io.substr(at + 7));
+  };
+  if (count_calls() < 0) GTEST_SKIP() << "the kernel does not count calls";
+  const std::unique_ptr<DB> db = Open("db");
+  const auto put = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      ASSERT_OK(db->Put({}, absl::StrCat(i), std::string(100, 'v')));
+    }
+  };
+  put(3000);
+  const int64_t before = count_calls();
+  put(10'000);
+  EXPECT_LT(count_calls() - before, 30);
+}
+
+TEST_P(MappedLog, WritesContinueWhileAnotherThreadSyncs) {
+  CreateFile();
+  ASSERT_TRUE(file_->MayAppendDuringSync());
+  ASSERT_OK(file_->Allocate(10 * kSpace, kWal));
+  for (int round = 0; round < 10; ++round) {
+    Append(0, 800);
+    ASSERT_TRUE(IsMapped());
+    std::thread syncer([&] { EXPECT_OK(file_->Sync(kWal)); });
+    Append(800, kWrites);
+    syncer.join();
+  }
+  ASSERT_OK(file_->TrimToSize(kWal));
+  EXPECT_TRUE(Contents(Path("f")) == appended_);
+}
+
+TEST_P(MappedLog, WritesSurviveAKill) {
   const auto write_and_die = [&] {
     const std::unique_ptr<DB> db = Open("db");
     return Fill(*db) == kWrites && IsMapped() ? std::raise(SIGKILL) : 1;
@@ -157,10 +194,10 @@ TEST_F(MappedLog, WritesSurviveAKill) {
   EXPECT_EQ(Found(*Open("db")), kWrites);
 }
 
-TEST_F(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
+TEST_P(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
   const auto write_until_full = [&] {
     const std::unique_ptr<DB> db = Open("db");
-    const rlimit limit = {.rlim_cur = 150'000, .rlim_max = 150'000};
+    const rlimit limit = {.rlim_cur = 800'000, .rlim_max = 800'000};
     if (::setrlimit(RLIMIT_FSIZE, &limit) != 0) return 0;
     ::_exit(Fill(*db) / 10);  // Without closing the database.
   };
@@ -170,7 +207,7 @@ TEST_F(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
   EXPECT_GE(Found(*Open("db")), acknowledged);
 }
 
-TEST_F(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
+TEST_P(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   const std::unique_ptr<DB> db = Open("db");
   const auto follower = DB::OpenReadOnly(options_, Path("db")).value();
   const auto feed = db->GetUpdatesSince(1).value();
@@ -188,6 +225,8 @@ TEST_F(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   ASSERT_OK(backups->RestoreBackup(id, Path("restored")));
   EXPECT_EQ(Found(*Open("restored")), kWrites);
 }
+
+INSTANTIATE_TEST_SUITE_P(CopiesAndStores, MappedLog, testing::Bool());
 
 }  // namespace
 }  // namespace lissom::mapped_log_test

@@ -3,35 +3,87 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <fstream>
+#include <optional>
 #include <string>
 
 #include "gtest/gtest.h"
-#include "tests/support/this_system.h"
+#include "tests/support/test_env.h"
 #include "tests/util/os/posix_world.h"
 #include "util/os/posix_descriptor.h"
+#include "util/os/system/files.h"
+#include "util/random.h"
 
 namespace lissom::posix_window_test {
 namespace {
 
-constexpr uint64_t kBytes = FileWindow::kBytes;
+#ifdef LISSOM_PORTABLE
+TEST(FileWindowSafety, IsNeverSafeOnThePortablePath) {
+  const Descriptor directory(::open(".", O_RDONLY | O_CLOEXEC));
+  EXPECT_FALSE(FileWindow::IsSafeFor(directory.get()));
+}
+#else
+constexpr uint64_t kKiB = 1024;
+constexpr uint64_t kFileBytes = 8192 * kKiB;
 
-class FileWindowTest : public PosixWorld {
+// The parameter says whether stores are allowed.
+class FileWindowTest : public PosixWorld,
+                       public testing::WithParamInterface<bool> {
  protected:
-  // Creates the file "f", which is full of dots, and opens it.
-  Descriptor NewFile(uint64_t size, int mode = O_RDWR) {
-    expected_.assign(size, '.');
-    Write("f", expected_);
-    return Descriptor(::open(Path("f").c_str(), mode | O_CLOEXEC));
+  void SetUp() override {
+    PosixWorld::SetUp();
+    // The dots show which bytes a window has touched.
+    Write("f", std::string(kFileBytes, '.'));
+    Reopen(O_RDWR);
+    if (!FileWindow::IsSafeFor(file_.get()) || !KernelCopier().Open()) {
+      GTEST_SKIP() << "files in " << directory_ << " are not mapped";
+    }
   }
-  void Store(FileWindow& window, uint64_t offset, size_t size) {
-    const std::string bytes =
-        std::string("abcdefghijklmnopqrstuvwxyz").substr(0, size);
-    window.Store(offset, bytes);
-    expected_.replace(offset, size, bytes);
+  void TearDown() override {
+    window_.reset();
+    EXPECT_EQ(Mappings(), 0);
+    file_.Close();
+    PosixWorld::TearDown();
+  }
+  void Reopen(int mode) {
+    file_ = Descriptor(::open(Path("f").c_str(), mode | O_CLOEXEC));
+    window_.emplace(file_.get());
+    if (GetParam()) window_->AllowStores();
+  }
+
+  uint64_t RunBytes() const {
+    return GetParam() ? FileWindow::kRunBeforeStores
+                      : FileWindow::kRunBeforeCopies;
+  }
+  // Does what the owner of a window does. Returns whether the window took it.
+  bool AppendRecord(size_t size, uint64_t reserved = kFileBytes) {
+    const std::string record(size, static_cast<char>('a' + ++records_ % 26));
+    const bool taken = window_->Append(appended_.size(), record, reserved);
+    if (!taken) {
+      EXPECT_EQ(::pwrite(file_.get(), record.data(), size,
+                         static_cast<off_t>(appended_.size())),
+                static_cast<ssize_t>(size));
+    }
+    appended_ += record;
+    return taken;
+  }
+  // Returns how many bytes were appended before the window took a record.
+  uint64_t AppendUntilTaken() {
+    uint64_t bytes = 0;
+    while (bytes < 1024 * kKiB && !AppendRecord(kKiB)) bytes += kKiB;
+    return bytes;
+  }
+  // Checks the records, and returns how many zeros follow them.
+  uint64_t ZerosAhead() const {
+    const std::string bytes = Contents("f");
+    EXPECT_TRUE(bytes.starts_with(appended_));
+    const size_t end = bytes.find_first_not_of('\0', appended_.size());
+    EXPECT_EQ(bytes.find_first_not_of('.', end), std::string::npos);
+    return end - appended_.size();
   }
   int Mappings() const {
     const std::string name = directory_.substr(directory_.rfind('/')) + "/f";
@@ -43,71 +95,95 @@ class FileWindowTest : public PosixWorld {
     return count;
   }
 
-  std::string expected_;
+  Descriptor file_{-1};
+  std::optional<FileWindow> window_;
+  std::string appended_;
+  int records_ = 0;
 };
 
-TEST_F(FileWindowTest, AStoreOfAnyLengthIsInTheFileAtOnceAndAlone) {
-  const Descriptor file = NewFile(1000);
-  FileWindow window;
-  window.Map(file.get(), 1000);
-  ASSERT_EQ(window.end(), 1000u);
-  for (size_t size = 0; size <= 26; ++size) Store(window, 33 * size, size);
-  EXPECT_EQ(Contents("f"), expected_);
-}
-
-TEST_F(FileWindowTest, BeginsAtAMultipleOfItsSizeAndReplacesThePreviousOne) {
-  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
-  const Descriptor file = NewFile(2 * kBytes + 20);
-  FileWindow window;
-  for (const uint64_t begin : {uint64_t{0}, kBytes, 2 * kBytes}) {
-    const uint64_t end = begin + (begin < 2 * kBytes ? kBytes : 20);
-    window.Map(file.get(), end);
-    ASSERT_EQ(window.end(), end);
-    EXPECT_EQ(Mappings(), 1);
-    Store(window, begin, 9);
-    Store(window, end - 9, 9);
+TEST_P(FileWindowTest, ARecordOfAnyLengthIsInTheFileAtOnceAndAlone) {
+  EXPECT_EQ(AppendUntilTaken(), GetParam() ? 0 : RunBytes());
+  for (size_t size = 1; size <= 26; ++size) ASSERT_TRUE(AppendRecord(size));
+  EXPECT_LE(ZerosAhead(), 64 * kKiB);
+  Random random(TestSeed());
+  while (appended_.size() < kFileBytes / 2) {
+    ASSERT_TRUE(
+        AppendRecord(1 + random.Uniform(random.OneIn(2) ? 16'384 : 99)));
   }
-  window.Unmap();
-  EXPECT_EQ(window.end(), 0u);
-  EXPECT_EQ(Mappings(), 0);
-  EXPECT_TRUE(Contents("f") == expected_);
-}
-
-TEST_F(FileWindowTest, NothingIsMappedAfterAFailureOrAfterItsEnd) {
-  if (!kIsLinux) GTEST_SKIP() << "needs /proc";
-  const Descriptor read_only = NewFile(100, O_RDONLY);
-  const Descriptor file(::open(Path("f").c_str(), O_RDWR | O_CLOEXEC));
-  {
-    FileWindow window;
-    window.Map(file.get(), 100);
-    window.Map(read_only.get(), 100);
-    EXPECT_EQ(window.end(), 0u);
-    EXPECT_EQ(Mappings(), 0);
-    window.Map(file.get(), 100);
-    EXPECT_EQ(Mappings(), 1);
-  }
+  ASSERT_TRUE(AppendRecord(KernelCopier::kMaxBytes));
+  EXPECT_LE(ZerosAhead(), 128 * kKiB);
+  EXPECT_EQ(Mappings(), 1);
+  window_->Close();
   EXPECT_EQ(Mappings(), 0);
 }
 
-#ifdef LISSOM_PORTABLE
-TEST_F(FileWindowTest, IsNeverSafeOnThePortablePath) {
-  EXPECT_FALSE(FileWindow::IsSafeFor(NewFile(100).get()));
+TEST_P(FileWindowTest, APauseAndALargeRecordBeginANewRun) {
+  AppendUntilTaken();
+  window_->Pause();
+  EXPECT_FALSE(AppendRecord(1));
+  EXPECT_EQ(Mappings(), 0);
+  EXPECT_EQ(AppendUntilTaken(), RunBytes());
+  EXPECT_FALSE(AppendRecord(KernelCopier::kMaxBytes + 1));
+  EXPECT_EQ(AppendUntilTaken(), RunBytes());
+  EXPECT_LE(ZerosAhead(), 64 * kKiB);
 }
-#else
-// A store would raise SIGBUS.
-TEST_F(FileWindowTest, PagesThatTheKernelCannotProvideAreNotMapped) {
+
+// The worst case is a program that syncs just after a window was mapped.
+TEST_P(FileWindowTest, TheZerosAheadAreAtMostAQuarterOfALongRun) {
+  while (appended_.size() < FileWindow::kRunBeforeCopies) AppendRecord(kKiB);
+  while (appended_.size() < 2048 * kKiB) {
+    ASSERT_TRUE(AppendRecord(1));
+    ASSERT_LE(ZerosAhead(), appended_.size() / 4);
+    for (int i = 0; i < 5; ++i) ASSERT_TRUE(AppendRecord(13'107));
+  }
+}
+
+TEST_P(FileWindowTest, CoversOnlyReservedSpace) {
+  const uint64_t reserved = 300 * kKiB + 5;
+  while (appended_.size() < 299 * kKiB) AppendRecord(kKiB, reserved);
+  EXPECT_TRUE(AppendRecord(kKiB, reserved));
+  EXPECT_EQ(ZerosAhead(), 5u);
+  EXPECT_FALSE(AppendRecord(6, reserved));
+  EXPECT_EQ(ZerosAhead(), 0u);
+  EXPECT_EQ(Mappings(), 0);
+}
+
+TEST_P(FileWindowTest, AfterAFailureTheOwnerWritesTheRecords) {
+  Reopen(O_WRONLY);  // It cannot be mapped.
+  EXPECT_EQ(AppendUntilTaken(), 1024 * kKiB);
+  EXPECT_EQ(Mappings(), 0);
+  EXPECT_TRUE(Contents("f").starts_with(appended_));
+}
+
+INSTANTIATE_TEST_SUITE_P(CopiesAndStores, FileWindowTest, testing::Bool());
+
+class CopyingWindowTest : public FileWindowTest {};
+
+TEST_P(CopyingWindowTest, ATruncationCausesNoSignal) {
+  AppendUntilTaken();
+  ASSERT_EQ(::ftruncate(file_.get(), 0), 0);
+  EXPECT_FALSE(AppendRecord(10));
+  EXPECT_TRUE(Contents("f").ends_with(appended_.substr(appended_.size() - 10)));
+  EXPECT_FALSE(AppendRecord(10));
+  EXPECT_EQ(Mappings(), 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Copies, CopyingWindowTest, testing::Values(false));
+
+TEST(FileWindowSafety, PagesThatTheKernelCannotProvideAreNotPrepared) {
   constexpr int kPopulateWrite = 23;
   if (::madvise(nullptr, 0, kPopulateWrite) != 0) {
     GTEST_SKIP() << "no MADV_POPULATE_WRITE";
   }
-  const Descriptor file = NewFile(100);
-  FileWindow window;
-  window.Map(file.get(), 2 * kBytes);
-  EXPECT_EQ(window.end(), 0u);
-  EXPECT_EQ(Mappings(), 0);
+  const Descriptor empty(::memfd_create("f", MFD_CLOEXEC));
+  void* const page =
+      ::mmap(nullptr, 1, PROT_READ | PROT_WRITE, MAP_SHARED, empty.get(), 0);
+  ASSERT_NE(page, MAP_FAILED);
+  EXPECT_FALSE(sys::mapping::PrepareForStores(page, 1));
+  ::munmap(page, 1);
 }
 
-TEST_F(FileWindowTest, IsSafeOnlyForKnownFileSystems) {
+TEST(FileWindowSafety, IsSafeOnlyForKnownFileSystems) {
   const Descriptor in_tmpfs(::memfd_create("f", MFD_CLOEXEC));
   // Not a file of /proc/self: qemu-user replaces some by copies in memory.
   const Descriptor in_proc(::open("/proc/version", O_RDONLY | O_CLOEXEC));
