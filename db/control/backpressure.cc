@@ -530,7 +530,10 @@ absl::Status Backpressure::MakeRoom(const WaitLimit& wait_limit,
                                   : absl::OkStatus();
 }
 
-void Backpressure::MakeRoomAfterLargeWrite(const WaitLimit& wait_limit) {
+void Backpressure::MakeRoomAfterLargeWrite(const WriteRequest& request) {
+  // It waits for the same flushes as another batch of this size would.
+  WaitLimit wait_limit = request.wait_limit;
+  wait_limit.large_bytes = request.memtable_bytes();
   const auto flush = [&]() -> absl::Status {
     while (true) {
       const Keyspaces largest = budget_.TakeExcess();

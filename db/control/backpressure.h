@@ -94,8 +94,8 @@ class Backpressure {
   // Call this after the write of a batch that is larger than the database's
   // equal share of the memory, because no further write may come that would
   // count it and wait. Becomes the leader, and flushes while the database
-  // exceeds that share. Throws no exception.
-  void MakeRoomAfterLargeWrite(const WaitLimit& wait_limit);
+  // holds too much (MemtableBudget::TakeExcess). Throws no exception.
+  void MakeRoomAfterLargeWrite(const WriteRequest& request);
   // Seals the memtables that have changes: all, or that of one family. Waits
   // until there is room for them.
   absl::Status SealChanged(const Family* only);

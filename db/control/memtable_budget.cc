@@ -76,8 +76,10 @@ void MemtableBudget::NoteStopped() {
 Keyspaces MemtableBudget::TakeExcess() {
   active_.memtable()->CountMemory();
   NoteGrowth();
+  const size_t own_limit =
+      std::max(deps_.memory.equal_share(), CurrentMemtableShare(deps_.options));
   MutexLock lock(deps_.mu);
-  if (!ExceedsEqualShare()) return {};
+  if (!ExceedsEqualShare() && ActiveBytes() <= own_limit) return {};
   seal_largest_ = false;  // The next leader need not repeat this seal.
   return Largest();
 }

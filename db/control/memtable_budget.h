@@ -62,7 +62,8 @@ class MemtableBudget final : public MemtableMemory::Member {
   // memtable. `request` is null if the leader is not a write.
   Keyspaces TakeDue(const WriteRequest* request);
   // Counts what the last write has added. Returns the largest memtables if the
-  // database then exceeds its equal share of the shared memory.
+  // database then exceeds its equal share of the shared memory, and either that
+  // memory is crowded, or they exceed what its own options allow.
   Keyspaces TakeExcess();
 
   // Are there so few sealed memtables that these may be sealed, too?

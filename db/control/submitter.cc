@@ -90,7 +90,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
   if (request.memtable_bytes() > deps_.memory.equal_share()) [[unlikely]] {
     // Other transactions would time out on the locks. The next write waits.
     if (terms == nullptr || !terms->holds_locks) {
-      backpressure_.MakeRoomAfterLargeWrite(request.wait_limit);
+      backpressure_.MakeRoomAfterLargeWrite(request);
     }
   }
   return status;

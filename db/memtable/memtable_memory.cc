@@ -44,8 +44,7 @@ void MemtableMemory::PublishLimits() {
   const size_t members = std::max<size_t>(members_.size(), 1);
   const bool is_limited = sizes_.limits_one || members > 1;
   crowded_at_ = is_limited ? sizes_.limit : SIZE_MAX;
-  equal_share_ = is_limited ? std::max(sizes_.limit / members, kMinBytesToFlush)
-                            : SIZE_MAX;
+  equal_share_ = std::max(sizes_.limit / members, kMinBytesToFlush);
   max_with_kept_ = watcher_ == nullptr ? sizes_.kept : sizes_.limit;
   chunks_->set_max_early(
       std::clamp<size_t>(sizes_.limit / 16 / kHugePageBytes, 1, 8));

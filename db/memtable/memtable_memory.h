@@ -86,7 +86,7 @@ class MemtableMemory {
   bool IsCrowded() const {
     return bytes() > crowded_at_.load(std::memory_order_relaxed);
   }
-  // The limit divided by the number of members. SIZE_MAX if no limit applies.
+  // The limit divided by the number of members.
   size_t equal_share() const {
     return equal_share_.load(std::memory_order_relaxed);
   }

@@ -312,6 +312,18 @@ TEST_F(ResourceManagerTest, OneLargeBatchInEachDatabaseStaysWithinTheBudget) {
   }
 }
 
+TEST_F(ResourceManagerTest, ADatabaseThatIsAloneDoesNotKeepAHugeBatch) {
+  const auto resources = *ResourceManager::Create(16 * kMiB);
+  const std::unique_ptr<DB> db = Open("db", With(resources));
+  WriteBatch batch;
+  for (int key = 0; key < 10'000; ++key) {
+    batch.Put(absl::StrCat(key), std::string(1000, 'v'));
+  }
+  ASSERT_OK(db->Write({}, batch));
+  EXPECT_LE(db->GetMetrics().memtable_bytes, resources->memtable_limit());
+  EXPECT_OK(db->Get("9999"));
+}
+
 TEST_F(ResourceManagerTest, TheCacheIsResizedWhileInUse) {
   const auto resources = *ResourceManager::Create(64 * kMiB);
   std::unique_ptr<DB> db = Open("db", With(resources));

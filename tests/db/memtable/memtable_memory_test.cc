@@ -130,7 +130,7 @@ TEST_F(MemtableMemoryTest, TheCacheGivesWayToMoreThanTheShare) {
 
 TEST_F(MemtableMemoryTest, TheEqualShareFollowsTheMembersAndTheLimit) {
   memory_->Join(a_);
-  EXPECT_EQ(memory_->equal_share(), SIZE_MAX);
+  EXPECT_EQ(memory_->equal_share(), 16 * kMiB);
   memory_->Join(b_);
   EXPECT_EQ(memory_->equal_share(), 8 * kMiB);
   memory_->Leave(b_);
