@@ -34,7 +34,10 @@ bool HasVarints(uint32_t body, uint32_t field) {
 }  // namespace
 
 absl::Status ElementBudget::TakeMessage(std::string_view bytes) {
-  return TakeFields(bytes, [this](uint32_t body, std::string_view fields) {
+  // Every length-delimited field of a message is a body.
+  int bodies = 0;
+  return TakeFields(bytes, [&](uint32_t body, std::string_view fields) {
+    if (++bodies > 1) return absl::DataLossError("a message with two bodies");
     return TakeFields(fields, [&](uint32_t field, std::string_view content) {
       if (HasVarints(body, field)) return Take(content.size());
       const bool is_reply = body == proto::Message::kClientAnswerFieldNumber &&

@@ -22,7 +22,8 @@ class ElementBudget {
   static constexpr size_t kMaxElements = size_t{1} << 21;
 
   // Each takes the bytes of that message of cluster.proto. kDataLoss: they are
-  // malformed, or the frame has too many elements with them.
+  // malformed, or the frame has too many elements with them. A Message with
+  // more than one body is malformed, although protobuf would parse it.
   absl::Status TakeMessage(std::string_view bytes);
   absl::Status TakeHello(std::string_view bytes);
 

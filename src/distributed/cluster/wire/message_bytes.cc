@@ -370,6 +370,9 @@ absl::StatusOr<Body> Decode(proto::Probed* from) {
 }
 
 absl::StatusOr<Body> Decode(proto::ClientAnswer* from) {
+  if (from->has_error() && from->has_reply()) {
+    return absl::DataLossError("an answer with both a reply and an error");
+  }
   if (from->has_error()) {
     absl::Status error;
     LISSOM_RETURN_IF_ERROR(CheckFields(from->error()));

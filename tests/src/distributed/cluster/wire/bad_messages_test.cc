@@ -108,6 +108,11 @@ std::vector<BadMessage> BadMessages() {
          reply->add_values(long_value);
        }},
       {"unknown kind", [](auto*) {}},
+      {"two bodies",
+       [](auto* m) {
+         m->mutable_done();
+         SetCall(m);
+       }},
       {"partition 65536",
        [](auto* m) {
          m->mutable_done();
@@ -193,6 +198,11 @@ std::vector<BadMessage> BadMessages() {
        }},
       {"not a ballot", [](auto* m) { m->mutable_refused()->set_promised(""); }},
       {"an answer without", [](auto* m) { m->mutable_client_answer(); }},
+      {"both a reply and an error",
+       [](auto* m) {
+         SetError(m, 1);
+         m->mutable_client_answer()->mutable_reply()->set_number(0);
+       }},
       {"unknown code 0", [](auto* m) { SetError(m, 0); }},
       {"unknown code 17", [](auto* m) { SetError(m, 17); }},
       {"a value of",

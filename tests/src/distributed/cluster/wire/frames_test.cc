@@ -422,6 +422,9 @@ TEST(FrameReader, NamesWhatIsWrongWithAFrame) {
   frame.mutable_refusal()->set_text(std::string(1001, 'x'));
   EXPECT_THAT(ErrorOfBody(frame.SerializeAsString()),
               HasSubstr("a refusal of 1001 bytes"));
+  frame.mutable_messages();
+  EXPECT_THAT(ErrorOfBody(frame.SerializeAsString()),
+              HasSubstr("not one field"));
 }
 
 TEST(FrameReader, RefusesAFrameOfTooManyTinyMessages) {
