@@ -276,8 +276,10 @@ std::shared_ptr<const ManualCompaction> CompactionScheduler::AddManual(
     ManualCompaction::Request request, const VersionPtr& version) {
   // A filter must see all values of the range. The running plans have filters
   // that were made before the request, so their tables count as old ones.
+  // Above the last level, a plan may skip a value because of a deeper table
+  // (MayHaveCopy), which may be gone before the request reaches it.
   if (request.only == nullptr && options_.compaction_filter_factory != nullptr)
-    request.rewrite_last_level = true;
+    request.rewrite_last_level = request.ends_in_last_level = true;
   const uint64_t after_plan =
       request.rewrite_last_level || request.waits_for_plans ? last_id_ : 0;
   auto added =

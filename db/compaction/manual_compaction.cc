@@ -19,12 +19,12 @@ uint64_t LargestOf(const Version& version, uint64_t TableMetadata::*field) {
   return largest;
 }
 
-// Returns the deepest level with tables in the range; 0 if no level below level
-// 0 has any.
+// Returns the level in which the request ends. Usually that is the deepest
+// level with tables in the range; 0 if no level below level 0 has any.
 int DeepestLevel(const Version& version,
                  const ManualCompaction::Request& range) {
   int level = kLastLevel;
-  while (level > 0 &&
+  while (level > 0 && !range.ends_in_last_level &&
          version.Overlapping(level, range.begin, range.end).empty())
     --level;
   return level;

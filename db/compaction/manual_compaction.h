@@ -2,7 +2,8 @@
 // The scheduler advances it. Like the scheduler, it does no I/O.
 //
 // A request has stages. Each of them handles one level, from level 0 to the
-// deepest level that has tables in the range:
+// deepest level that has tables in the range, or to the last level if
+// Request::ends_in_last_level is set:
 //   level 0     One plan compacts all its tables of the range into the base
 //               level. If the disk has little space, several plans do that, the
 //               oldest tables first.
@@ -61,6 +62,8 @@ class ManualCompaction {
     std::optional<std::string> begin = {};
     std::optional<std::string> end = {};
     bool rewrite_last_level = false;
+    // The range goes down to the last level, even if that has no table in it.
+    bool ends_in_last_level = false;
     ExpiryTime expired_by = 0;  // Values up to it have expired for all readers.
     std::vector<SequenceNumber> snapshots = {};  // SnapshotList::ForJob.
     // It begins when the plans have ended that are running now.

@@ -35,10 +35,6 @@
 // snapshots still exists after that wait, the compaction runs again without
 // filtering the values, even if CompactRange requested it. The values are
 // filtered later.
-//
-// In rare cases you need to call CompactRange twice to filter all values. The
-// reason is that the filter is not called for a value while a deeper table may
-// hold a copy of it, which can happen after an interrupted compaction.
 #ifndef LISSOM_COMPACTION_FILTER_H_
 #define LISSOM_COMPACTION_FILTER_H_
 

@@ -421,11 +421,11 @@ class LISSOM_EXPORT DB final {
   // Compacts all keys from `begin` to `end` inclusive, and returns when that is
   // done. A bound of nullopt or nullptr leaves that side open. All entries in
   // the range, including those in memtables, move to the deepest level that
-  // contains any of them. As a result, deleted, expired and overwritten entries
-  // are removed from the disk, and all values pass through the compaction
-  // filter. Finally, adjacent SSTables that are much smaller than
-  // target_file_size_base are merged. Entries that are written during the call
-  // may stay in higher levels.
+  // contains any of them, or to the last level if there is a compaction filter.
+  // As a result, deleted, expired and overwritten entries are removed from the
+  // disk, and all values pass through the compaction filter. Finally, adjacent
+  // SSTables that are much smaller than target_file_size_base are merged.
+  // Entries that are written during the call may stay in higher levels.
   //
   // When the call returns OK, no SSTable has what was deleted or overwritten in
   // the range before the call, unless a reader or disabled file deletions hold

@@ -187,15 +187,12 @@ CompactionScheduler::VersionPtr TwoTables(const char* first, int second_level,
   return builder.Finish().value();
 }
 
-// A move passes no value through the filter, and drops no expired one.
+// A move does not rewrite the table, so it drops no expired value either.
 TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
   for (const ExpiryTime expiry : {0U, 7U}) {
     ColumnFamilyOptions options;
     options.disable_auto_compactions = true;
     options.target_file_size_base = uint64_t{1} << 20;
-    if (expiry == 0) {
-      options.compaction_filter_factory = std::make_shared<Rules>();
-    }
     CompactionScheduler scheduler(options);
     const CompactionScheduler::Conditions conditions = {
         .now = absl::ZeroDuration()};
@@ -203,8 +200,8 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
         TwoTables("1[a-b]:60M", 5, "2[c-d]", expiry),
         TwoTables("3[a-b]:60M", 6, "2[c-d]", expiry),
         TwoTables("3[a-b]:60M", 6, "4[c-d]", expiry)};
-    const auto request =
-        scheduler.AddManual({.expired_by = expiry}, versions[0]);
+    const auto request = scheduler.AddManual(
+        {.rewrite_last_level = expiry == 0, .expired_by = expiry}, versions[0]);
     std::string plans;
     for (size_t i = 0; i < 2 && !request->done(); ++i) {
       const CompactionPlan plan =
@@ -216,6 +213,31 @@ TEST(FilteredRange, RewritesATableThatWasMovedDownMeanwhile) {
     ASSERT_TRUE(request->done()) << expiry;
     EXPECT_OK(request->status()) << expiry;
   }
+}
+
+// Table 3 is newer than the values above it, so the first plan must assume that
+// it has copies of them, and does not filter them. Then table 3 disappears, for
+// example because all its values have expired.
+TEST(FilteredRange, FiltersWhatItSkippedBecauseOfATableThatIsGone) {
+  ColumnFamilyOptions options;
+  options.disable_auto_compactions = true;
+  options.compaction_filter_factory = std::make_shared<Rules>();
+  CompactionScheduler scheduler(options);
+  const CompactionScheduler::Conditions conditions = {.now =
+                                                          absl::ZeroDuration()};
+  auto version = testing::ParseShape("L3: 2[b-c]\nL4: 1[b-c]\nL5: 3[a-d]");
+  const auto request = scheduler.AddManual({}, version);
+  std::string last_plan;
+  for (const char* after : {"L4: 4[b-c]", "L5: 4[b-c]", "L6: 5[b-c]"}) {
+    ASSERT_FALSE(request->done()) << after;
+    const CompactionPlan plan = scheduler.Next(version, conditions).value();
+    last_plan = DebugString(plan);
+    version = testing::ParseShape(after);
+    scheduler.Finished(plan, absl::OkStatus(), version, conditions);
+  }
+  EXPECT_EQ(last_plan, "compact 4 L5 -> L6");
+  ASSERT_TRUE(request->done());
+  EXPECT_OK(request->status());
 }
 
 TEST_F(FilteredDb, ARemovalAboveTheLastLevelShowsNoOlderValue) {
