@@ -20,6 +20,14 @@ void AddAll(const Claims& from, Claims& to) {
   to.measures |= from.measures;
 }
 
+// May the plan put a table into the last level that has a new number, although
+// the compaction filter has not seen its values?
+bool BypassesFilter(const CompactionPlan& plan) {
+  return plan.output_level == kLastLevel &&
+         (plan.reason == CompactionPlan::Reason::kBlobGarbage ||
+          plan.kind == CompactionPlan::Kind::kTrim || plan.moves());
+}
+
 }  // namespace
 
 // --- The next plan -----------------------------------------------------------
@@ -53,6 +61,8 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
   if (request != nullptr) request->NoteStarted(*plan);
   running_.merge(started);
   waits_to_trim_ |= plan->kind == CompactionPlan::Kind::kTrim;
+  if (options_.compaction_filter_factory != nullptr && BypassesFilter(*plan))
+    unfiltered_id_ = plan->id;
   ++last_id_;
   return std::move(plan);
 }
@@ -299,6 +309,10 @@ void CompactionScheduler::Cancel(const ManualCompaction& request) {
 // Advances the requests, and removes those that are done.
 void CompactionScheduler::SettleRequests(const VersionPtr& version) {
   if (requests_.empty()) return;
+  if (unfiltered_id_ != 0) {
+    for (const auto& request : requests_) request->CountAllTablesAsOld();
+    if (!RunsPlanUpTo(unfiltered_id_)) unfiltered_id_ = 0;
+  }
   const PlanMaker maker(version, options_, state_.quarantined);
   for (const auto& request : requests_) {
     if (!RunsPlanUpTo(request->after_plan())) request->Settle(maker);

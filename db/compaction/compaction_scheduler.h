@@ -190,6 +190,9 @@ class CompactionScheduler {
   SequenceNumber expected_flush_ = 0;
   SequenceNumber flushed_ = 0;
   uint64_t last_id_ = 0;
+  // The last plan that bypasses the compaction filter; 0 once the requests have
+  // seen the tables of all such plans.
+  uint64_t unfiltered_id_ = 0;
   std::map<uint64_t, Running> running_;                      // By id.
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.
   bool waits_for_space_ = false;

@@ -100,6 +100,9 @@ class ManualCompaction {
   // Advances to the stage that has work in the maker's version. If there is
   // none, or if it needs a table in quarantine, the request is done.
   void Settle(const PlanMaker& maker);
+  // Makes the next Settle count all tables of its version as older than the
+  // request. Those that the rewrite stage has passed are not taken again.
+  void CountAllTablesAsOld() { largest_number_ = 0; }
   // True if the request is not done and none of its plans is running. Then
   // either Want returns a plan, or Settle must be called.
   bool idle() const { return !done_ && running_ == 0; }
@@ -139,7 +142,8 @@ class ManualCompaction {
   // has no table left to take.
   std::optional<std::string> end_;
   std::optional<TableMetadata> last_taken_;  // By the stage, below level 0.
-  // The largest number of a table when the request came; 0 until it is known.
+  // The largest number of a table that counts as older than the request; 0
+  // until it is known.
   uint64_t largest_number_ = 0;
   // The newest change in any table when the stage of level 0 began.
   std::optional<SequenceNumber> old_through_;

@@ -1,6 +1,7 @@
 // Which values a compaction filter gets, and what becomes of its decisions.
 #include "lissom/compaction_filter.h"
 
+#include <array>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -238,6 +239,47 @@ TEST(FilteredRange, FiltersWhatItSkippedBecauseOfATableThatIsGone) {
   EXPECT_EQ(last_plan, "compact 4 L5 -> L6");
   ASSERT_TRUE(request->done());
   EXPECT_OK(request->status());
+}
+
+// Returns "L5: 2[x-z], L6: 1[a-b]". Table 1 uses only 10% of its blob file.
+CompactionScheduler::VersionPtr TreeWithBlobGarbage() {
+  const auto source = std::make_shared<const TableSource>(
+      TableSource{nullptr, "/db", KeyOrder(BytewiseComparator()), nullptr});
+  TableMetadata meta = testing::ParseTable("1[a-b]:8K");
+  meta.blob_files = {
+      {.file = {.number = 11, .size = 100'000}, .bytes = 10'000}};
+  meta.blob_bytes = 10'000;
+  std::array<Version::Level, Version::kLevels> levels;
+  levels[5] = {std::make_shared<const TableFile>(
+      source, testing::ParseTable("2[x-z]:1K"))};
+  levels[6] = {std::make_shared<const TableFile>(source, std::move(meta))};
+  const std::array<const TableMetadata*, 1> added = {&levels[6][0]->meta()};
+  return std::make_shared<const Version>(source->order, levels,
+                                         *BlobSet().With(source, {}, added));
+}
+
+// Collecting blob garbage gives the table a new number, but filters nothing.
+TEST(FilteredRange, RewritesATableWhoseBlobsWereMovedMeanwhile) {
+  ColumnFamilyOptions options;
+  options.compaction_filter_factory = std::make_shared<Rules>();
+  CompactionScheduler scheduler(options);
+  const CompactionScheduler::Conditions conditions = {.now =
+                                                          absl::ZeroDuration()};
+  auto version = TreeWithBlobGarbage();
+  const auto request = scheduler.AddManual({}, version);
+  const CompactionPlan down = scheduler.Next(version, conditions).value();
+  ASSERT_EQ(DebugString(down), "compact 2 L5 -> L6");
+  const CompactionPlan blobs = scheduler.Next(version, conditions).value();
+  ASSERT_EQ(blobs.reason, CompactionPlan::Reason::kBlobGarbage);
+
+  version = testing::ParseShape("L5: 2[x-z]:1K\nL6: 3[a-b]:8K");
+  scheduler.Finished(blobs, absl::OkStatus(), version, conditions);
+  version = testing::ParseShape("L6: 3[a-b]:8K 4[x-z]:1K");
+  scheduler.Finished(down, absl::OkStatus(), version, conditions);
+  ASSERT_FALSE(request->done());
+  const CompactionPlan next = scheduler.Next(version, conditions).value();
+  EXPECT_EQ(next.reason, CompactionPlan::Reason::kManual);
+  EXPECT_EQ(next.inputs.front()->meta().number, 3u);
 }
 
 TEST_F(FilteredDb, ARemovalAboveTheLastLevelShowsNoOlderValue) {
