@@ -102,7 +102,6 @@ class TableBuilderImpl final : public TableBuilder {
   // Writes all after the data blocks, and returns where the tail begins.
   absl::StatusOr<uint64_t> WriteRest(
       const std::optional<EndLimit>& largest_limit);
-  TableSummary Summary(uint64_t tail_at) const;
 
   const TableBuilderOptions options_;
   const std::string path_;
@@ -450,30 +449,13 @@ absl::Status TableBuilderImpl::CutBlock(const InternalKeyView* next) {
   const absl::StatusOr<uint64_t> tail_at = WriteRest(largest_limit);
   if (!tail_at.ok()) return Fail(tail_at.status());
   finished_ = true;
-  return Summary(*tail_at);
-}
-
-TableSummary TableBuilderImpl::Summary(uint64_t tail_at) const {
-  return {.file_size = file_.offset(),
-          .tail_size = file_.offset() - tail_at,
-          .smallest = properties_.smallest,
-          .largest = properties_.largest,
-          .smallest_sequence = properties_.smallest_sequence,
-          .largest_sequence = properties_.largest_sequence,
-          .entries = properties_.entries,
-          .tombstones = properties_.tombstones,
-          .merge_operands = counts_.merge_operands(),
-          .range_deletes = TableRangeDeletes::CountOf(range_deletes_,
-                                                      range_delete_bytes_ > 0),
-          .range_delete_bytes = range_delete_bytes_,
-          .raw_key_bytes = properties_.raw_key_bytes,
-          .raw_value_bytes = properties_.raw_value_bytes,
-          .codec = static_cast<uint8_t>(properties_.codec),
-          .filter_id = static_cast<uint8_t>(properties_.filter),
-          .has_value_dictionaries = !properties_.value_dictionaries.empty(),
-          .first_expiry = counts_.first_expiry(),
-          .last_expiry = counts_.last_expiry(),
-          .blob_files = properties_.blob_files};
+  return TableSummary{.file_size = file_.offset(),
+                      .tail_size = file_.offset() - *tail_at,
+                      .range_deletes = TableRangeDeletes::CountOf(
+                          range_deletes_, range_delete_bytes_ > 0),
+                      .range_delete_bytes = range_delete_bytes_,
+                      .properties = std::move(properties_),
+                      .counts = counts_};
 }
 
 uint64_t TableBuilderImpl::EstimatedFileSize() const {

@@ -23,6 +23,7 @@
 #include "lissom/file_system.h"
 #include "lissom/filter_policy.h"
 #include "lissom/prefix_extractor.h"
+#include "table/format/entry_counts.h"
 #include "table/format/internal_key.h"
 #include "table/format/table_ends.h"
 #include "table/internal_iterator.h"
@@ -72,28 +73,15 @@ struct TableBuilderOptions {
   std::optional<Packing> packing = std::nullopt;
 };
 
-// What the manifest stores about a finished table.
+// Describes a finished table. Its entry in the manifest is made from this.
 struct TableSummary {
   uint64_t file_size = 0;
   // How many bytes at the end of the file are needed to open the table.
   uint64_t tail_size = 0;
-  InternalKey smallest;  // The ends: see table_ends.h.
-  InternalKey largest;
-  SequenceNumber smallest_sequence = kMaxSequence;
-  SequenceNumber largest_sequence = 0;
-  uint64_t entries = 0;
-  uint64_t tombstones = 0;
-  uint64_t merge_operands = 0;
   uint64_t range_deletes = 0;
   uint64_t range_delete_bytes = 0;  // Of their blocks before the tail.
-  uint64_t raw_key_bytes = 0;
-  uint64_t raw_value_bytes = 0;
-  uint8_t codec = 0;  // As in the file's properties.
-  uint8_t filter_id = 0;
-  bool has_value_dictionaries = false;
-  ExpiryTime first_expiry = 0;  // See EntryCounts.
-  ExpiryTime last_expiry = 0;
-  std::vector<BlobUse> blob_files = {};
+  TableProperties properties = {};
+  EntryCounts counts = {};
 };
 
 class TableBuilder {

@@ -29,28 +29,13 @@ absl::StatusOr<TableSummary> SummaryOf(const TableReader& table, uint64_t size,
   const IndexBlock& top = *table.index().top;
   const BlockHandle last = top.handle(top.count() - 1);
   const uint64_t tail_at = top.count() == 1 ? last.offset : EndOfBlock(last);
-  const TableProperties& properties = table.properties();
-  return TableSummary{
-      .file_size = size,
-      .tail_size = size - tail_at,
-      .smallest = properties.smallest,
-      .largest = properties.largest,
-      .smallest_sequence = properties.smallest_sequence,
-      .largest_sequence = properties.largest_sequence,
-      .entries = properties.entries,
-      .tombstones = properties.tombstones,
-      .merge_operands = counts.merge_operands(),
-      .range_deletes =
-          TableRangeDeletes::CountOf(all->set, ranges.is_divided()),
-      .range_delete_bytes = range_bytes,
-      .raw_key_bytes = properties.raw_key_bytes,
-      .raw_value_bytes = properties.raw_value_bytes,
-      .codec = static_cast<uint8_t>(properties.codec),
-      .filter_id = static_cast<uint8_t>(properties.filter),
-      .has_value_dictionaries = !properties.value_dictionaries.empty(),
-      .first_expiry = counts.first_expiry(),
-      .last_expiry = counts.last_expiry(),
-      .blob_files = properties.blob_files};
+  return TableSummary{.file_size = size,
+                      .tail_size = size - tail_at,
+                      .range_deletes = TableRangeDeletes::CountOf(
+                          all->set, ranges.is_divided()),
+                      .range_delete_bytes = range_bytes,
+                      .properties = table.properties(),
+                      .counts = counts};
 }
 
 }  // namespace

@@ -103,29 +103,30 @@ bool LacksResources(const absl::Status& status) {
 
 [[gnu::cold]] TableMetadata TableMetadataOf(uint64_t number, const FileId& id,
                                             TableSummary summary) {
+  TableProperties& properties = summary.properties;
   TableMetadata table;
   table.number = number;
   table.size = summary.file_size;
   table.tail_size = summary.tail_size;
   table.id = id;
-  table.smallest = std::move(summary.smallest);
-  table.largest = std::move(summary.largest);
+  table.smallest = std::move(properties.smallest);
+  table.largest = std::move(properties.largest);
   table.largest_exclusive = table.largest.trailer == kRangeEnd;
-  table.smallest_sequence = summary.smallest_sequence;
-  table.largest_sequence = summary.largest_sequence;
-  table.entries = summary.entries;
-  table.tombstones = summary.tombstones;
-  table.merge_operands = summary.merge_operands;
+  table.smallest_sequence = properties.smallest_sequence;
+  table.largest_sequence = properties.largest_sequence;
+  table.entries = properties.entries;
+  table.tombstones = properties.tombstones;
+  table.merge_operands = summary.counts.merge_operands();
   table.range_deletes = summary.range_deletes;
   table.range_delete_bytes = summary.range_delete_bytes;
-  table.raw_key_bytes = summary.raw_key_bytes;
-  table.raw_value_bytes = summary.raw_value_bytes;
-  table.codec = summary.codec;
-  table.filter_id = summary.filter_id;
-  table.has_value_dictionaries = summary.has_value_dictionaries;
-  table.first_expiry = summary.first_expiry;
-  table.last_expiry = summary.last_expiry;
-  table.blob_files = std::move(summary.blob_files);
+  table.raw_key_bytes = properties.raw_key_bytes;
+  table.raw_value_bytes = properties.raw_value_bytes;
+  table.codec = static_cast<uint8_t>(properties.codec);
+  table.filter_id = static_cast<uint8_t>(properties.filter);
+  table.has_value_dictionaries = !properties.value_dictionaries.empty();
+  table.first_expiry = summary.counts.first_expiry();
+  table.last_expiry = summary.counts.last_expiry();
+  table.blob_files = std::move(properties.blob_files);
   table.blob_bytes = BlobBytesOf(table.blob_files);
   return table;
 }

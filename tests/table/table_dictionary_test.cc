@@ -127,8 +127,9 @@ TEST(TableDictionary, MakesTablesSmallerThatReadTheSame) {
     const auto reader = MustOpen(table);
     ASSERT_NO_FATAL_FAILURE(ExpectReads(*reader, entries));
     EXPECT_EQ(ErrorOf(table), absl::OkStatus());
-    EXPECT_EQ(table.summary.codec, plain.summary.codec);
-    EXPECT_EQ(table.summary.raw_value_bytes, plain.summary.raw_value_bytes);
+    EXPECT_EQ(table.summary.properties.codec, plain.summary.properties.codec);
+    EXPECT_EQ(table.summary.properties.raw_value_bytes,
+              plain.summary.properties.raw_value_bytes);
     // The blocks, the index and the filters are those of the other table.
     EXPECT_EQ(Tail(table).properties.data_blocks,
               Tail(plain).properties.data_blocks);

@@ -220,9 +220,9 @@ TEST(Table, AnswersLikeASortedListWhateverTheOptions) {
             : FilterPolicy::Bloom(1 + static_cast<double>(random.Uniform(24)));
     const auto entries = RandomEntries(random, options.order);
     const TestTable table = BuildTable(options, entries);
-    EXPECT_EQ(table.summary.entries, entries.size());
-    EXPECT_EQ(table.summary.smallest, entries.front().key);
-    EXPECT_EQ(table.summary.largest, entries.back().key);
+    EXPECT_EQ(table.summary.properties.entries, entries.size());
+    EXPECT_EQ(table.summary.properties.smallest, entries.front().key);
+    EXPECT_EQ(table.summary.properties.largest, entries.back().key);
     const auto reader =
         MustOpen(table, NewCache(random.OneIn(3) ? 10'000 : 64 << 20));
     EXPECT_EQ(reader->entries(), entries.size());
@@ -508,11 +508,11 @@ TEST(Table, KeepsRangeDeletesApartFromItsEntries) {
       BuildTable(BuilderOptions(),
                  {{InternalKey("g", PackTrailer(7, EntryKind::kPut)), "value"}},
                  {{{"c", "m"}, 5}, {{"f", "r"}, 30}});
-  EXPECT_EQ(table.summary.smallest, InternalKey("c", kRangeEnd));
-  EXPECT_EQ(table.summary.largest, InternalKey("r", kRangeEnd));
-  EXPECT_EQ(table.summary.smallest_sequence, 5u);
-  EXPECT_EQ(table.summary.largest_sequence, 30u);
-  EXPECT_EQ(table.summary.entries, 1u);
+  EXPECT_EQ(table.summary.properties.smallest, InternalKey("c", kRangeEnd));
+  EXPECT_EQ(table.summary.properties.largest, InternalKey("r", kRangeEnd));
+  EXPECT_EQ(table.summary.properties.smallest_sequence, 5u);
+  EXPECT_EQ(table.summary.properties.largest_sequence, 30u);
+  EXPECT_EQ(table.summary.properties.entries, 1u);
   EXPECT_EQ(table.summary.range_deletes, 4u) << "[c,f) [f,m) twice [m,r)";
   const auto reader = MustOpen(table);
   EXPECT_FALSE(reader->range_deletes().is_divided());
@@ -520,8 +520,8 @@ TEST(Table, KeepsRangeDeletesApartFromItsEntries) {
   EXPECT_EQ(ranges->set.Newest("g", kMaxSequence), 30u);
   EXPECT_EQ(ranges->set.Newest("g", 29), 5u);
   EXPECT_EQ(ranges->set.count(), 4u);
-  EXPECT_EQ(reader->properties().smallest, table.summary.smallest);
-  EXPECT_EQ(reader->properties().largest, table.summary.largest);
+  EXPECT_EQ(reader->properties().smallest, table.summary.properties.smallest);
+  EXPECT_EQ(reader->properties().largest, table.summary.properties.largest);
   EXPECT_EQ(reader->Verify({}, [] { return absl::OkStatus(); }),
             absl::OkStatus());
   const auto it = reader->NewIterator({});

@@ -43,13 +43,14 @@ class FakeBuilder final : public TableBuilder {
 
   absl::Status Add(const InternalKeyView& key,
                    std::string_view value) override {
-    if (summary_.entries == 0) {
-      summary_.smallest = InternalKey(key);
-    } else if (options_.order.Compare(summary_.largest.view(), key) >= 0) {
+    if (summary_.properties.entries == 0) {
+      summary_.properties.smallest = InternalKey(key);
+    } else if (options_.order.Compare(summary_.properties.largest.view(),
+                                      key) >= 0) {
       return absl::InternalError("out of order");
     }
-    summary_.largest = InternalKey(key);
-    ++summary_.entries;
+    summary_.properties.largest = InternalKey(key);
+    ++summary_.properties.entries;
     const std::string_view pieces[] = {key.user_key, value};
     return file_->Append(pieces, options_.io);
   }
@@ -58,11 +59,11 @@ class FakeBuilder final : public TableBuilder {
     LISSOM_RETURN_IF_ERROR(file_->Sync(options_.io));
     LISSOM_RETURN_IF_ERROR(file_->Close());
     summary_.file_size = file_->size();
-    summary_.entries -= lose_;
+    summary_.properties.entries -= lose_;
     return summary_;
   }
   uint64_t EstimatedFileSize() const override { return file_->size(); }
-  uint64_t entries() const override { return summary_.entries; }
+  uint64_t entries() const override { return summary_.properties.entries; }
 
   static uint64_t lose_;  // Entries that every table forgets.
 

@@ -158,12 +158,12 @@ TEST(TableEnds, ATableWithLongKeysIsHardlyLargerThanTheKeys) {
   }
   const TestTable table = BuildTable(BuilderOptions(), entries);
   EXPECT_LT(table.bytes->size(), key_bytes + 8 * kLongEndBytes);
-  EXPECT_LE(table.summary.smallest.user_key.size(), kLongEndBytes);
-  EXPECT_LE(table.summary.largest.user_key.size(), kLongEndBytes);
+  EXPECT_LE(table.summary.properties.smallest.user_key.size(), kLongEndBytes);
+  EXPECT_LE(table.summary.properties.largest.user_key.size(), kLongEndBytes);
   const auto reader = MustOpen(table);
   EXPECT_OK(reader->Verify({}, [] { return absl::OkStatus(); }));
-  EXPECT_EQ(reader->properties().smallest, table.summary.smallest);
-  EXPECT_EQ(reader->properties().largest, table.summary.largest);
+  EXPECT_EQ(reader->properties().smallest, table.summary.properties.smallest);
+  EXPECT_EQ(reader->properties().largest, table.summary.properties.largest);
   const auto it = reader->NewIterator({});
   size_t i = 0;
   for (it->SeekToFirst(); it->Valid(); it->Next(), ++i) {
