@@ -313,12 +313,6 @@ Version::Tables Version::TablesIn(int level,
   return first < last ? all.subspan(first, last - first) : Tables();
 }
 
-[[gnu::cold]] Version::Level Version::Overlapping(
-    int level, std::optional<std::string_view> begin,
-    std::optional<std::string_view> end) const {
-  return Overlapping(level, begin, end, /*end_exclusive=*/false);
-}
-
 [[gnu::cold]] Version::Level Version::Overlapping(int level,
                                                   const KeySpan& span) const {
   return Overlapping(level, span.begin, span.end, span.end_exclusive);

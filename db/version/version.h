@@ -110,12 +110,14 @@ class Version {
                   const std::optional<std::string>& end) const;
 
   // Returns the tables of a level that overlap [begin, end], in the order of
-  // the level. Both ends are user keys and inclusive; nullopt means no limit.
+  // the level. Both ends are user keys, and nullopt means no limit. With
+  // `end_exclusive`, `end` does not belong to the range.
   // In level 0 the range is extended by each table found, until no other table
   // overlaps it. Otherwise a compaction could leave an older version of a key
   // above a newer one.
   Level Overlapping(int level, std::optional<std::string_view> begin,
-                    std::optional<std::string_view> end) const;
+                    std::optional<std::string_view> end,
+                    bool end_exclusive = false) const;
   Level Overlapping(int level, const KeySpan& span) const;
 
   // Does any table of `level` or of a deeper level overlap the span?
@@ -143,9 +145,6 @@ class Version {
   bool BeginsBy(int level, size_t i, const Target& target) const;
   // Is the largest key of the table before the target?
   bool EndsBefore(int level, size_t i, const Target& target) const;
-  Level Overlapping(int level, std::optional<std::string_view> begin,
-                    std::optional<std::string_view> end,
-                    bool end_exclusive) const;
 
   const KeyOrder order_;
   const Summaries levels_;

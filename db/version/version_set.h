@@ -83,10 +83,8 @@ class VersionSet {
   // damaged. Calls of Apply wait meanwhile.
   absl::Status VerifyManifest();
 
-  // The Version of the default family.
-  std::shared_ptr<const Version> current() const { return current(0); }
-  // Null: there is no such family.
-  std::shared_ptr<const Version> current(uint32_t family) const;
+  // Returns the Version of a column family, or null if there is no such family.
+  std::shared_ptr<const Version> current(uint32_t family = 0) const;
   // The current Version, and the sequence up to which it has all changes of the
   // family.
   struct Flushed {
