@@ -403,16 +403,4 @@ Version::Tables Version::TablesIn(int level,
   return absl::OkStatus();
 }
 
-[[gnu::cold]] std::string Version::DebugString() const {
-  std::string out;
-  for (int n = 0; n < kLevels; ++n) {
-    if (level(n).empty()) continue;
-    absl::StrAppend(&out, out.empty() ? "" : "\n", "L", n, ":");
-    for (const TablePtr& table : level(n)) {
-      absl::StrAppend(&out, " ", Describe(table->meta()));
-    }
-  }
-  return out;
-}
-
 }  // namespace lissom

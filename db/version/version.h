@@ -129,9 +129,6 @@ class Version {
   // it shares with `checked`.
   absl::Status CheckInvariants(const Version* checked = nullptr) const;
 
-  // "L0: 7[a..c] 5[a..b]\nL1: ..." for messages and tests.
-  std::string DebugString() const;
-
  private:
   // The heads of the first and the last key of each table of a level.
   struct Heads {

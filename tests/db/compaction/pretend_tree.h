@@ -22,6 +22,7 @@
 #include "db/version/version_builder.h"
 #include "gtest/gtest.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/shape.h"
 #include "util/random.h"
 
 namespace lissom {
@@ -109,11 +110,11 @@ class PretendTree {
       ASSERT_EQ(is_there,
                 wanted != model_.end() && !wanted->second.is_tombstone)
           << key << "\n"
-          << version_->DebugString();
+          << testing::ToString(*version_);
       if (is_there) {
         ASSERT_EQ(found->sequence, wanted->second.sequence)
             << key << "\n"
-            << version_->DebugString();
+            << testing::ToString(*version_);
       }
     }
   }
@@ -134,7 +135,7 @@ class PretendTree {
             ASSERT_TRUE(found == newest.end() ||
                         found->second.sequence <= entry.sequence)
                 << key << " in " << table->meta().number << "\n"
-                << version_->DebugString();
+                << testing::ToString(*version_);
           }
         }
       }

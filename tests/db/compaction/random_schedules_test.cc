@@ -16,6 +16,7 @@
 #include "gtest/gtest.h"
 #include "tests/db/compaction/pretend_tree.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/shape.h"
 #include "tests/support/test_env.h"
 
 namespace lissom::random_schedules_test {
@@ -49,7 +50,8 @@ class Life {
   // No more trouble: everything that is to be done is done.
   void Settle() {
     for (int steps = 0;; ++steps) {
-      ASSERT_LT(steps, 3000) << "no end\n" << tree_.version()->DebugString();
+      ASSERT_LT(steps, 3000) << "no end\n"
+                             << testing::ToString(*tree_.version());
       seconds_ += 1;
       Start();
       if (::testing::Test::HasFatalFailure()) return;

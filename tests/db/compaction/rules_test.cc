@@ -274,7 +274,8 @@ TEST(Rules, KeepsALivingTreeInShape) {
           tree.last_sequence() / (1 + random.Uniform(2));
       int steps = 0;
       while (const auto plan = world.PickDue(tree.version())) {
-        ASSERT_LT(++steps, 1000) << "no end\n" << tree.version()->DebugString();
+        ASSERT_LT(++steps, 1000) << "no end\n"
+                                 << testing::ToString(*tree.version());
         ASSERT_OK(CheckPlan(*plan));
         tree.Install(*plan);
       }
@@ -309,7 +310,7 @@ uint64_t EntriesWrittenOfShortRuns(const std::vector<uint64_t>& keys) {
       tree.Install(*plan);
     }
     EXPECT_LT(tree.version()->TableCount(), 20u)
-        << tree.version()->DebugString();
+        << testing::ToString(*tree.version());
   }
   tree.Check();
   return written;

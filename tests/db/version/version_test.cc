@@ -41,8 +41,6 @@ TEST(Version, CountsTablesAndBytes) {
   EXPECT_EQ(version->LevelBytes(0), 3072u);
   EXPECT_EQ(version->LevelBytes(1), 0u);
   EXPECT_EQ(version->LevelBytes(2), 3072u);
-  EXPECT_EQ(version->DebugString(), "L0: 9[a..f]\nL2: 3[a..d] 4[e..z]");
-  EXPECT_EQ(ParseShape("")->DebugString(), "");
 }
 
 TEST(Version, FindTableIsTheFirstThatDoesNotEndBeforeTheKey) {
@@ -354,7 +352,7 @@ TEST(VersionInvariants, AgreeWithEveryPairOfLevel0) {
     }
     const Version version(order, std::move(levels));
     ASSERT_EQ(version.CheckInvariants().ok(), expected)
-        << version.DebugString() << version.CheckInvariants();
+        << ToString(version) << version.CheckInvariants();
     good += expected;
   }
   EXPECT_GT(good, 0);
