@@ -82,10 +82,6 @@ Version::Level& VersionBuilder::MutableLevel(size_t n) {
                           : levels_[n].emplace(base_->summaries()[n]->tables);
 }
 
-absl::Status VersionBuilder::Apply(const VersionEdit& edit) {
-  return Apply(ChangesByFamily(edit.removed, edit.added)[source_->family]);
-}
-
 absl::Status VersionBuilder::Apply(const TableChanges& changes) {
   std::array<RemovedTables, Version::kLevels> removed;
   for (const VersionEdit::RemovedTable* const table : changes.removed) {

@@ -62,9 +62,6 @@ class VersionBuilder {
   // where the edit says, or the edit changes the metadata of a moved table.
   // After an error the builder must not be used any more.
   absl::Status Apply(const TableChanges& changes);
-  // The same for what `edit` changes in this family. Cost: it looks at the
-  // tables of all families in `edit`. So do not call this for each family.
-  absl::Status Apply(const VersionEdit& edit);
 
   // Returns the new Version. Call this once. kInternal: it breaks an invariant.
   absl::StatusOr<std::shared_ptr<const Version>> Finish();

@@ -184,7 +184,7 @@ CompactionScheduler::VersionPtr TwoTables(const char* first, int second_level,
   const auto source = std::make_shared<const TableSource>(
       TableSource{nullptr, "/db", KeyOrder(BytewiseComparator()), nullptr});
   VersionBuilder builder(source, nullptr);
-  EXPECT_OK(builder.Apply(edit));
+  EXPECT_OK(builder.Apply(ChangesByFamily(edit.removed, edit.added)[0]));
   return builder.Finish().value();
 }
 

@@ -220,7 +220,8 @@ class PretendTree {
 
   std::shared_ptr<const Version> Built(const VersionEdit& edit) const {
     VersionBuilder builder(source_, version_.get());
-    const absl::Status applied = builder.Apply(edit);
+    const absl::Status applied =
+        builder.Apply(ChangesByFamily(edit.removed, edit.added)[0]);
     EXPECT_OK(applied);
     auto version = builder.Finish();
     EXPECT_OK(version);

@@ -59,7 +59,7 @@ class FlushJob : public ::testing::Test {
     EXPECT_THAT(edit.added, ::testing::Not(IsEmpty()));
     VersionBuilder builder(std::make_shared<const TableSource>(world_.source()),
                            nullptr);
-    EXPECT_OK(builder.Apply(edit));
+    EXPECT_OK(builder.Apply(ChangesByFamily(edit.removed, edit.added)[0]));
     EXPECT_EQ(builder.Finish().status(), absl::OkStatus());
     Version::Level tables;
     for (const VersionEdit::NewTable& added : edit.added) {

@@ -372,15 +372,20 @@ VersionEdit Adding(int level, std::string_view table) {
   return edit;
 }
 
+// The result points into `edit`.
+TableChanges ChangesOf(const VersionEdit& edit) {
+  return ChangesByFamily(edit.removed, edit.added)[0];
+}
+
 TEST(VersionBuilder, AddsAndRemovesInOrder) {
   VersionBuilder builder(Source(), nullptr);
-  ASSERT_OK(builder.Apply(Adding(1, "4[e-z]")));
-  ASSERT_OK(builder.Apply(Adding(0, "7[c-k]")));
-  ASSERT_OK(builder.Apply(Adding(1, "3[a-d]")));
-  ASSERT_OK(builder.Apply(Adding(0, "9[a-f]")));
+  ASSERT_OK(builder.Apply(ChangesOf(Adding(1, "4[e-z]"))));
+  ASSERT_OK(builder.Apply(ChangesOf(Adding(0, "7[c-k]"))));
+  ASSERT_OK(builder.Apply(ChangesOf(Adding(1, "3[a-d]"))));
+  ASSERT_OK(builder.Apply(ChangesOf(Adding(0, "9[a-f]"))));
   VersionEdit edit = Adding(2, "12[a-z]");
   edit.removed.push_back({.level = 1, .number = 3});
-  ASSERT_OK(builder.Apply(edit));
+  ASSERT_OK(builder.Apply(ChangesOf(edit)));
   const auto version = builder.Finish();
   ASSERT_OK(version);
   EXPECT_EQ(ToString(**version), "L0: 9[a-f] 7[c-k]\nL1: 4[e-z]\nL2: 12[a-z]");
@@ -391,7 +396,7 @@ TEST(VersionBuilder, SharesTablesThatStayOrMove) {
   VersionBuilder builder(Source(), base.get());
   VersionEdit edit = Adding(2, "3[a-d]");
   edit.removed.push_back({.level = 1, .number = 3});
-  ASSERT_OK(builder.Apply(edit));
+  ASSERT_OK(builder.Apply(ChangesOf(edit)));
   const auto version = builder.Finish();
   ASSERT_OK(version);
   EXPECT_EQ((*version)->level(1)[0], base->level(1)[1]);
@@ -402,7 +407,7 @@ TEST(VersionBuilder, RefusesWhatCannotBe) {
   const auto base = ParseShape("L1: 3[a-d] 4[e-z]");
   const auto message = [&base](const VersionEdit& edit) -> std::string {
     VersionBuilder builder(Source(), base.get());
-    absl::Status status = builder.Apply(edit);
+    absl::Status status = builder.Apply(ChangesOf(edit));
     if (status.ok()) status = builder.Finish().status();
     EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
     return std::string(status.message());
