@@ -1,6 +1,7 @@
 #include "db/version/version_edit.h"
 
 #include <algorithm>
+#include <initializer_list>
 #include <iterator>
 #include <limits>
 #include <type_traits>
@@ -103,6 +104,12 @@ constexpr uint64_t kRequiredTableTags =
     Bit(kTableSmallest) | Bit(kTableLargest) | Bit(kTableSmallestSequence) |
     Bit(kTableLargestSequence);
 
+std::string Varints(std::initializer_list<uint64_t> numbers) {
+  std::string bytes;
+  for (const uint64_t number : numbers) AppendVarint64(&bytes, number);
+  return bytes;
+}
+
 void AppendField(std::string* to, uint8_t tag, std::string_view value) {
   to->push_back(static_cast<char>(tag));
   AppendLengthPrefixed(to, value);
@@ -118,15 +125,11 @@ void AppendIfAny(std::string* to, uint8_t tag, uint64_t value) {
   if (value != 0) AppendNumber(to, tag, value);
 }
 
-void AppendId(std::string* to, const FileId& id) {
-  AppendFixed64(to, id.high);
-  AppendFixed64(to, id.low);
-}
-
-void AppendIdField(std::string* to, uint8_t tag, const FileId& id) {
-  std::string value;
-  AppendId(&value, id);
-  AppendField(to, tag, value);
+std::string BytesOfId(const FileId& id) {
+  std::string bytes;
+  AppendFixed64(&bytes, id.high);
+  AppendFixed64(&bytes, id.low);
+  return bytes;
 }
 
 void AppendKey(std::string* to, uint8_t tag, const InternalKey& key) {
@@ -137,9 +140,7 @@ void AppendKey(std::string* to, uint8_t tag, const InternalKey& key) {
 
 void AppendIfAny(std::string* to, uint8_t tag, const std::vector<Cover>& all) {
   for (const Cover& cover : all) {
-    std::string value;
-    AppendVarint64(&value, cover.oldest);
-    AppendVarint64(&value, cover.newest);
+    std::string value = Varints({cover.oldest, cover.newest});
     AppendLengthPrefixed(&value, cover.begin);
     value.append(cover.end);
     AppendField(to, tag, value);
@@ -158,7 +159,7 @@ void AppendTable(std::string* to, const TableMetadata& table) {
   AppendNumber(to, kTableNumber, table.number);
   AppendNumber(to, kTableSize, table.size);
   AppendNumber(to, kTableTailSize, table.tail_size);
-  AppendIdField(to, kTableId, table.id);
+  AppendField(to, kTableId, BytesOfId(table.id));
   AppendKey(to, kTableSmallest, table.smallest);
   AppendKey(to, kTableLargest, table.largest);
   AppendNumber(to, kTableSmallestSequence, table.smallest_sequence);
@@ -524,7 +525,9 @@ std::string VersionEdit::Encode() const {
     AppendField(&out, kNeeds, name);
   });
   if (comparator.has_value()) AppendField(&out, kComparator, *comparator);
-  if (database_id.has_value()) AppendIdField(&out, kDatabaseId, *database_id);
+  if (database_id.has_value()) {
+    AppendField(&out, kDatabaseId, BytesOfId(*database_id));
+  }
   const auto append_optional = [&out](uint8_t tag,
                                       const std::optional<uint64_t>& value) {
     if (value.has_value()) AppendNumber(&out, tag, *value);
@@ -535,28 +538,19 @@ std::string VersionEdit::Encode() const {
   append_optional(kLastSequence, last_sequence);
   AppendIfAny(&out, kExpiredTime, expired_time);
   AppendIfAny(&out, kFirstEmptyLog, first_empty_log);
-  std::string value;
   for (const ExpiryJump& jump : expiry_jumps) {
-    value.clear();
-    AppendVarint64(&value, jump.after);
-    AppendVarint64(&value, jump.time);
-    AppendField(&out, kExpiryJump, value);
+    AppendField(&out, kExpiryJump, Varints({jump.after, jump.time}));
   }
   for (const Family& family : families) {
-    value.clear();
+    std::string value;
     AppendFamily(&value, family);
     AppendField(&out, kFamily, value);
   }
   for (const LogCreated& log : logs_created) {
-    value.clear();
-    AppendVarint64(&value, log.number);
-    AppendId(&value, log.id);
-    AppendField(&out, kLogCreated, value);
+    AppendField(&out, kLogCreated, Varints({log.number}) + BytesOfId(log.id));
   }
   for (const LogClosed& log : logs_closed) {
-    value.clear();
-    AppendVarint64(&value, log.number);
-    AppendVarint64(&value, log.length);
+    std::string value = Varints({log.number, log.length});
     AppendFixed64(&value, log.chain_hash);
     AppendField(&out, kLogClosed, value);
   }
@@ -564,19 +558,18 @@ std::string VersionEdit::Encode() const {
     AppendNumber(&out, kDroppedFamily, family);
   }
   for (const FlushedFamily& family : flushed_families) {
-    value.clear();
-    AppendVarint64(&value, family.id);
-    AppendVarint64(&value, family.sequence);
-    AppendField(&out, kFlushedFamily, value);
+    AppendField(&out, kFlushedFamily, Varints({family.id, family.sequence}));
   }
   for (const RemovedTable& table : removed) {
-    value.clear();
-    if (table.family != 0) AppendVarint64(&value, table.family);
-    AppendVarint64(&value, static_cast<uint64_t>(table.level));
-    AppendVarint64(&value, table.number);
-    AppendField(&out, table.family == 0 ? kRemovedTable : kRemovedFamilyTable,
-                value);
+    const auto level = static_cast<uint64_t>(table.level);
+    if (table.family == 0) {
+      AppendField(&out, kRemovedTable, Varints({level, table.number}));
+    } else {
+      AppendField(&out, kRemovedFamilyTable,
+                  Varints({table.family, level, table.number}));
+    }
   }
+  std::string value;  // All tables share its memory.
   for (const NewTable& table : added) {
     value.clear();
     AppendVarint64(&value, static_cast<uint64_t>(table.level));
