@@ -123,13 +123,10 @@ RangeDeleteStream::RangeDeleteStream(KeyOrder order,
 }
 
 RangeDeleteStream::RangeDeleteStream(const RangeDeletes& set)
-    : RangeDeleteStream(set, Options()) {}
-
-RangeDeleteStream::RangeDeleteStream(const RangeDeletes& set, Options options)
     : RangeDeleteStream(set.order(), {[next = &set]() mutable {
                           return std::exchange(next, nullptr);
                         }},
-                        std::move(options)) {}
+                        Options()) {}
 
 // Puts the cursor into the heap, if its source has another boundary.
 void RangeDeleteStream::Enqueue(Cursor& cursor) {

@@ -79,7 +79,6 @@ class RangeDeleteStream {
                     Options options);
   // A stream of one set, which outlives it.
   explicit RangeDeleteStream(const RangeDeletes& set);
-  RangeDeleteStream(const RangeDeletes& set, Options options);
   RangeDeleteStream(const RangeDeleteStream&) = delete;
   RangeDeleteStream& operator=(const RangeDeleteStream&) = delete;
 

@@ -68,7 +68,10 @@ RangeDeletes Build(const std::vector<RangeDelete>& ranges,
 // Returns what a stream leaves of the set.
 RangeDeletes Streamed(const RangeDeletes& set,
                       RangeDeleteStream::Options options) {
-  RangeDeleteStream stream(set, std::move(options));
+  const RangeDeleteStream::Source source = [next = &set]() mutable {
+    return std::exchange(next, nullptr);
+  };
+  RangeDeleteStream stream(set.order(), {source}, std::move(options));
   RangeDeletesBuilder builder(set.order());
   while (stream.Valid()) stream.Next(&builder);
   EXPECT_FALSE(builder.HasOpen());
