@@ -16,15 +16,13 @@
 
 namespace lissom {
 
-absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
-                                        const std::string& directory,
-                                        const std::string& family,
-                                        const std::string& comparator) {
-  const auto& listed = FamilyOptionsOf(options, family).comparator;
+absl::StatusOr<KeyOrder> RepairJob::OrderOf(
+    const std::string& family, const std::string& comparator) const {
+  const auto& listed = FamilyOptionsOf(options_, family).comparator;
   if (listed->Name() == comparator) return KeyOrder(listed);
-  if (auto known = FindComparator(options, comparator)) return KeyOrder(known);
+  if (auto known = FindComparator(options_, comparator)) return KeyOrder(known);
   return MismatchError({.kind = ErrorKind::kComparator,
-                        .file = directory,
+                        .file = directory_,
                         .family = family,
                         .stored_name = comparator},
                        absl::StrCat("column family ",
@@ -41,9 +39,7 @@ absl::Status RepairJob::SetState(ManifestState state) {
   // The ids differ from all earlier ones, even with a fixed seed.
   ids_ =
       Random(Hash64("repair", options_.random_seed + state_.next_file_number));
-  LISSOM_ASSIGN_OR_RETURN(
-      KeyOrder order,
-      OrderForRepair(options_, directory_, "", state_.comparator));
+  LISSOM_ASSIGN_OR_RETURN(KeyOrder order, OrderOf("", state_.comparator));
   // It has no room: no block is needed twice.
   const auto cache = std::make_shared<BlockCache>(0);
   const auto source = std::make_shared<const TableSource>(TableSource{
@@ -56,7 +52,7 @@ absl::Status RepairJob::SetState(ManifestState state) {
   LISSOM_ASSIGN_OR_RETURN(
       sources_,
       SourcesOfFamilies(state_, source, [this](const VersionEdit::Family& its) {
-        return OrderForRepair(options_, directory_, its.name, its.comparator);
+        return OrderOf(its.name, its.comparator);
       }));
   return absl::OkStatus();
 }

@@ -44,13 +44,6 @@ struct SavedTable {
   std::optional<std::string> compacted_through = std::nullopt;
 };
 
-// Returns the order whose comparator has this name: that of the options for the
-// family, or a built-in one. kInvalidArgument (kComparator): neither has it.
-absl::StatusOr<KeyOrder> OrderForRepair(const Options& options,
-                                        const std::string& directory,
-                                        const std::string& family,
-                                        const std::string& comparator);
-
 struct UserKeyLess {
   bool operator()(std::string_view a, std::string_view b) const {
     return order.CompareUser(a, b) < 0;
@@ -67,7 +60,7 @@ class RepairJob {
   FileSystem& files() const { return *options_.file_system; }
   const std::string& directory() const { return directory_; }
 
-  // Begins again from `state`. Returns the errors of OrderForRepair.
+  // Begins again from `state`. Returns the errors of OrderOf.
   absl::Status SetState(ManifestState state);
   ManifestState& state() { return state_; }
   const FamilySources& sources() const { return sources_; }
@@ -107,6 +100,12 @@ class RepairJob {
   }
 
  private:
+  // Returns the order whose comparator has this name: that of the options for
+  // the family, or a built-in one. kInvalidArgument (kComparator): neither has
+  // it.
+  absl::StatusOr<KeyOrder> OrderOf(const std::string& family,
+                                   const std::string& comparator) const;
+
   const Options& options_;
   const std::string directory_;
   ManifestState state_;
