@@ -420,8 +420,7 @@ class Ingestion {
     for (const TableMetadata& file : files) {
       overlaps.each_other |= earlier.Overlaps(SpanOf(file));
       earlier.Add(SpanOf(file));
-      overlaps.tables |= !version->Overlapping(0, SpanOf(file)).empty() ||
-                         version->OverlapsBelow(1, SpanOf(file));
+      overlaps.tables |= version->OverlapsBelow(0, SpanOf(file));
     }
     return overlaps;
   }
