@@ -14,11 +14,10 @@
 namespace lissom {
 namespace {
 
-// The cache tries to free evicted blocks when this many are waiting. It does
-// not try more often, because each attempt disturbs readers.
-constexpr size_t kRetiredBeforeReclaim = 64;
-// Large blocks take much memory while they wait, so this many bytes are enough.
-constexpr size_t kBytesBeforeReclaim = size_t{2} << 20;
+// The cache tries to free evicted blocks when this many bytes are waiting. It
+// does not try more often, because each attempt disturbs readers.
+constexpr size_t kMinBatchBytes = size_t{256} << 10;
+constexpr size_t kBatchBytesForThread = size_t{32} << 10;
 
 constexpr size_t kEvictedAhead = size_t{32} << 10;
 
@@ -330,8 +329,8 @@ class alignas(64) BlockCache::Shard {
       return nullptr;
     }
     if (charge > capacity_) return nullptr;
-    // A large shard evicts several blocks at once: retiring them takes a lock
-    // that all shards share.
+    // A large shard evicts several blocks at once: collecting them writes to a
+    // cache line that all shards share.
     const size_t ahead = capacity_ >= 64 * kEvictedAhead ? kEvictedAhead : 0;
     const size_t wanted = bytes() + charge;
     if (wanted > capacity_)
@@ -550,6 +549,17 @@ class alignas(64) BlockCache::Shard {
   std::array<Queue, size_t{2} * kKept> queues_ ABSL_GUARDED_BY(mu_);
 };
 
+// Owns the cache's references to a list of blocks that is linked by newer_.
+class BlockCache::Batch final : public RefCounted {
+ public:
+  ~Batch() override { Drop(blocks); }
+  static void Drop(const CachedBlock* chain) {
+    while (chain != nullptr) std::exchange(chain, chain->newer_)->Unref();
+  }
+
+  const CachedBlock* blocks = nullptr;
+};
+
 BlockCache::BlockCache(size_t capacity_bytes) : capacity_(capacity_bytes) {
   shard_count_ = 1;
   while (shard_count_ < kMaxShards &&
@@ -648,11 +658,14 @@ void BlockCache::KeepEmptyMemory() {
 
 void BlockCache::Reclaim() {
   KeepEmptyMemory();
-  retired_.Reclaim();
+  RetireBatch();
   memory_->FreeSpares();
 }
 
-BlockCache::~BlockCache() { memory_->EndSpares(); }
+BlockCache::~BlockCache() {
+  memory_->EndSpares();
+  Batch::Drop(evicted_.load(std::memory_order_acquire));  // No user is left.
+}
 
 BlockCache::Shard& BlockCache::ShardOf(uint64_t hash) const {
   // Uses the highest bits, because the tables use the low and the middle ones.
@@ -728,7 +741,10 @@ Ref<const CachedBlock> BlockCache::Erase(const Key& key) {
   const CachedBlock* block = ShardOf(hash).Erase(key, hash);
   if (block == nullptr) return nullptr;
   Ref<const CachedBlock> result(block);
-  Retire(block);
+  block->Unref();  // The reference of the cache.
+  // It does not wait for a batch, so that its readers have usually finished
+  // when the caller calls Reclaim.
+  retired_.Add(result, block->charge());
   return result;
 }
 
@@ -741,44 +757,50 @@ void BlockCache::Release(const BlockSlots& slots) {
 }
 
 bool BlockCache::TooMuchWaits() {
-  const size_t most = retired_limit_.load(std::memory_order_relaxed);
+  const size_t most = std::max(4 * kMinBatchBytes, capacity() / 8);
   if (retired_.size() <= most) return false;
   retired_.Reclaim();
   return retired_.size() > most;
 }
 
+// Adds the blocks to the next batch, and retires the batch if it is full.
 void BlockCache::RetireEvicted(const CachedBlock* chain) {
   if (chain == nullptr) return;
-  uint64_t count = 0;
-  uint64_t bytes = 0;
-  while (chain != nullptr) {
-    std::array<Ref<const RefCounted>, 16> blocks;
-    size_t size = 0;
-    for (; chain != nullptr && size < blocks.size(); chain = chain->newer_) {
-      bytes += chain->charge();
-      blocks[size++] = Ref<const RefCounted>(chain);
-      chain->Unref();  // The reference of the cache.
-    }
-    retired_.AddAll(std::span(blocks).first(size));
-    count += size;
+  uint64_t count = 1;
+  size_t bytes = chain->charge();
+  const CachedBlock* last = chain;
+  for (; last->newer_ != nullptr; ++count) {
+    last = last->newer_;
+    bytes += last->charge();
   }
+  const CachedBlock* first = evicted_.load(std::memory_order_relaxed);
+  do {
+    last->newer_ = first;
+  } while (!evicted_.compare_exchange_weak(
+      first, chain, std::memory_order_release, std::memory_order_relaxed));
+  bytes += evicted_bytes_.fetch_add(bytes, std::memory_order_relaxed);
   evictions_.fetch_add(count, std::memory_order_relaxed);
   if (!has_evicted() &&
       !has_evicted_.exchange(true, std::memory_order_relaxed)) {
     memory_->BeginSpares();
   }
-  // A moving average. The blocks that are waiting are assumed to have this
-  // size.
-  constexpr size_t kWeightOfOlder = 7;
-  const size_t older = average_evicted_.load(std::memory_order_relaxed);
-  const size_t average = std::max<size_t>(
-      (kWeightOfOlder * older + bytes / count) / (kWeightOfOlder + 1), 1);
-  average_evicted_.store(average, std::memory_order_relaxed);
-  const size_t together = std::clamp<size_t>(kBytesBeforeReclaim / average, 1,
-                                             kRetiredBeforeReclaim);
-  retired_limit_.store(std::max(4 * together, capacity() / 8 / average),
-                       std::memory_order_relaxed);
-  if (retired_.size() >= together) retired_.Reclaim();
+  const size_t wanted = RetireList::slots() * kBatchBytesForThread;
+  if (bytes >= std::max(kMinBatchBytes, std::min(wanted, capacity() / 64)))
+    RetireBatch();
+}
+
+void BlockCache::RetireBatch() {
+  evicted_bytes_.store(0, std::memory_order_relaxed);
+  // If there is no memory for a batch, the blocks wait for the next call.
+  const bool any = evicted_.load(std::memory_order_relaxed) != nullptr;
+  if (Ref<Batch> batch{any ? new (std::nothrow) Batch : nullptr}) {
+    batch->blocks = evicted_.exchange(nullptr, std::memory_order_acquire);
+    size_t bytes = 0;
+    for (const CachedBlock* at = batch->blocks; at != nullptr; at = at->newer_)
+      bytes += at->charge();
+    retired_.Add(std::move(batch), bytes);
+  }
+  retired_.Reclaim();
 }
 
 uint64_t BlockCache::NewFileKey() {

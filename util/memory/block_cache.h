@@ -24,6 +24,11 @@
 //   cache admits most blocks only at their second miss. The first miss is
 //   remembered like an eviction. When most blocks are hit again, it admits all
 //   of them.
+// Freeing: evicted blocks are collected without a lock, and retired in batches.
+//   Each batch costs a write to the epoch slot of every thread, so a batch has
+//   32 KiB for each thread, up to 1/64 of the capacity, but at least 256 KiB.
+//   All shards fill the same batch, because a batch for each shard would keep
+//   many times as much memory waiting.
 // Slow readers: while a thread stays inside an EpochGuard, for this cache or
 //   anything else, evicted blocks are not freed. If they take an eighth of the
 //   capacity, new blocks are not kept, so that no more need to be evicted.
@@ -277,9 +282,9 @@ class BlockCache final {
   class Table;
   class Queue;
   class Shard;
+  class Batch;
 
   static constexpr uint8_t kMaxUses = 3;
-  static constexpr size_t kMinRetiredLimit = 1024;
   // Many shards keep the hash table of each shard small: a miss may have to
   // wait until the table has doubled. This matters more than waiting for the
   // locks.
@@ -300,12 +305,8 @@ class BlockCache final {
     return block;
   }
   void RetireEvicted(const CachedBlock* chain);
+  void RetireBatch();  // Also frees earlier batches that have no reader.
   bool TooMuchWaits();
-  void Retire(const CachedBlock* block) {
-    Ref<const RefCounted> last(block);
-    block->Unref();  // The reference of the cache.
-    retired_.Add(std::move(last));
-  }
 
   std::atomic<size_t> capacity_;
   const Ref<BlockMemory> memory_ = MakeRef<BlockMemory>(capacity());
@@ -317,19 +318,18 @@ class BlockCache final {
   std::atomic<size_t> index_bytes_{0};
   std::atomic<size_t> max_index_bytes_{0};
   std::atomic<size_t> sharers_{0};  // Relaxed: only a count.
-  RetireList retired_;              // Blocks and hash tables.
-  // The average size of evicted blocks, in which recent ones count more.
-  // Relaxed: an estimate.
-  std::atomic<size_t> average_evicted_{4096};
-  // If retired_ has more objects than this, new blocks are not kept. Relaxed:
-  // an approximate limit.
-  std::atomic<size_t> retired_limit_{kMinRetiredLimit};
-  std::atomic<uint64_t> evictions_{0};  // Relaxed: only a count.
+  RetireList retired_;  // Hash tables, and blocks with their sizes in bytes.
   std::unique_ptr<Shard[]> shards_;
   std::atomic<uint64_t> next_file_{1};  // Relaxed: only uniqueness matters.
   Mutex gone_mu_;
   std::vector<uint64_t> gone_files_ ABSL_GUARDED_BY(gone_mu_);
   size_t gone_bytes_ ABSL_GUARDED_BY(gone_mu_) = 0;
+  // Evictions write these, so they are not in a cache line that hits read. The
+  // release in RetireEvicted pairs with the acquire in RetireBatch: the blocks
+  // of the next batch are unlinked before they are retired.
+  std::atomic<const CachedBlock*> evicted_{nullptr};
+  std::atomic<size_t> evicted_bytes_{0};  // Relaxed: an estimate.
+  std::atomic<uint64_t> evictions_{0};    // Relaxed: only a count.
 };
 
 // Reserves a part of a cache's capacity as long as it exists.

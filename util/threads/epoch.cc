@@ -3,7 +3,6 @@
 #include <pthread.h>
 
 #include <algorithm>
-#include <limits>
 #include <memory>
 #include <new>
 #include <utility>
@@ -30,6 +29,7 @@ constinit thread_local bool leaves_orphans = false;
 struct RetireList::Rep {
   struct Retired {
     uint64_t tag = 0;  // The last epoch whose guards may have found it.
+    size_t size = 0;
     Ref<const RefCounted> object;
   };
 
@@ -39,7 +39,7 @@ struct RetireList::Rep {
 
   mutable Mutex mu;
   std::vector<Retired> retired ABSL_GUARDED_BY(mu);  // Sorted by tag.
-  std::atomic<size_t> size{0};  // Of `retired`. Relaxed: only a number.
+  std::atomic<size_t> size{0};  // Sum over `retired`. Relaxed: only a number.
   // Guarded by the registry's lock.
   Rep* next_orphan = nullptr;
 };
@@ -57,16 +57,9 @@ class EpochRegistry : private internal::Kept {
 
   EpochSlot* Acquire();
   void Release(EpochSlot* slot);
-  // Returns the lowest epoch that a guard is in. Objects with a lower tag have
-  // no reader.
-  uint64_t Oldest();
-  // Objects with a lower tag may be dropped. Call it before a list is read, so
-  // that objects that are added in between are not below it.
-  uint64_t Limit() {
-    const uint64_t epoch =
-        internal::current_epoch.value.load(std::memory_order_acquire);
-    return std::min(Oldest(), epoch);
-  }
+  // Objects with a lower tag have no reader and may be dropped. That remains
+  // true, because objects that are retired later do not get a lower tag.
+  uint64_t Limit();
   void Adopt(RetireList::Rep* orphan);
   void ReclaimOrphans(uint64_t limit);
 
@@ -83,6 +76,10 @@ class EpochRegistry : private internal::Kept {
   // Without orphans Reclaim need not take the lock. Relaxed: if Reclaim misses
   // an orphan, the next call finds it.
   std::atomic<bool> has_orphans_{false};
+  // The result of the last scan of the slots, and the slot with the lowest
+  // epoch. Release and acquire pass on what the scan has seen.
+  std::atomic<uint64_t> limit_{0};
+  std::atomic<const EpochSlot*> slowest_{nullptr};
 };
 
 constinit std::atomic<EpochRegistry*> EpochRegistry::registry_{nullptr};
@@ -118,7 +115,7 @@ void EpochRegistry::StartAnew() {
 
 EpochSlot* EpochRegistry::Acquire() {
   MutexLock lock(mu_);
-  // Oldest() takes the same lock. So either it sees the slot, or its scan
+  // Limit() takes the same lock. So either it sees the slot, or its scan
   // happens before everything that the new guard reads.
   if (free_ != nullptr) {
     EpochSlot* slot = std::exchange(free_, free_->next_free);
@@ -127,6 +124,7 @@ EpochSlot* EpochRegistry::Acquire() {
   }
   EpochSlot* slot = new EpochSlot;
   slot->next_slot = std::exchange(slots_, slot);
+  internal::current_epoch.slots.fetch_add(1, std::memory_order_relaxed);
   return slot;
 }
 
@@ -135,16 +133,29 @@ void EpochRegistry::Release(EpochSlot* slot) {
   slot->next_free = std::exchange(free_, slot);
 }
 
-uint64_t EpochRegistry::Oldest() {
-  uint64_t oldest = std::numeric_limits<uint64_t>::max();
+uint64_t EpochRegistry::Limit() {
+  // While a guard remains at the last limit, a scan cannot find a higher one.
+  const EpochSlot* slowest = slowest_.load(std::memory_order_acquire);
+  uint64_t limit = limit_.load(std::memory_order_acquire);
+  if (slowest != nullptr &&
+      slowest->entered.load(std::memory_order_relaxed) == limit) {
+    return limit;
+  }
+  // The epoch is read first, so that objects that are added during the scan are
+  // not below the limit.
+  limit = internal::current_epoch.value.load(std::memory_order_acquire);
   MutexLock lock(mu_);
   for (EpochSlot* slot = slots_; slot != nullptr; slot = slot->next_slot) {
     // A read-modify-write instead of a load: see EpochSlot.
     const uint64_t entered =
         slot->entered.fetch_add(0, std::memory_order_acq_rel);
-    if (entered != 0) oldest = std::min(oldest, entered);
+    if (entered == 0 || entered >= limit) continue;
+    limit = entered;
+    slowest = slot;
   }
-  return oldest;
+  limit_.store(limit, std::memory_order_release);
+  slowest_.store(slowest, std::memory_order_release);
+  return limit;
 }
 
 void EpochRegistry::Adopt(RetireList::Rep* orphan) {
@@ -187,7 +198,8 @@ bool RetireList::Rep::Take(uint64_t limit, std::vector<Retired>* dropped) {
     dropped->assign(std::move_iterator(retired.begin()),
                     std::move_iterator(end));
     retired.erase(retired.begin(), end);
-    size.store(retired.size(), std::memory_order_relaxed);
+    for (const Retired& r : *dropped)
+      size.fetch_sub(r.size, std::memory_order_relaxed);
   } catch (const std::bad_alloc&) {
     dropped->clear();  // Nothing was moved. The next call tries again.
   }
@@ -204,26 +216,21 @@ RetireList::~RetireList() {
   }
 }
 
-void RetireList::Add(Ref<const RefCounted> object) {
-  if (object) AddAll({&object, 1});
-}
-
-void RetireList::AddAll(std::span<Ref<const RefCounted>> objects) {
+void RetireList::Add(Ref<const RefCounted> object, size_t size) {
+  if (!object) return;
   MutexLock lock(rep_->mu);
-  // Release: a guard that reads the new epoch sees that the objects are
+  // Release: a guard that reads the new epoch sees that the object is
   // unlinked. This is done under the lock, so that the list stays sorted by
   // tag.
   const uint64_t tag =
       internal::current_epoch.value.fetch_add(1, std::memory_order_acq_rel);
-  for (Ref<const RefCounted>& object : objects) {
-    try {
-      Rep::Retired& retired = rep_->retired.emplace_back();
-      retired = {tag, std::move(object)};
-    } catch (const std::bad_alloc&) {
-      static_cast<void>(object.Release());
-    }
+  try {
+    Rep::Retired& retired = rep_->retired.emplace_back();
+    retired = {tag, size, std::move(object)};
+    rep_->size.fetch_add(size, std::memory_order_relaxed);
+  } catch (const std::bad_alloc&) {
+    static_cast<void>(object.Release());
   }
-  rep_->size.store(rep_->retired.size(), std::memory_order_relaxed);
 }
 
 bool RetireList::Reclaim() {

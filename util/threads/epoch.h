@@ -21,7 +21,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <span>
 
 #include "util/check.h"
 #include "util/threads/ref_counted.h"
@@ -69,6 +68,7 @@ extern constinit thread_local EpochThread epoch_thread;
 
 struct alignas(64) EpochNumber {
   std::atomic<uint64_t> value{1};
+  std::atomic<size_t> slots{0};  // How many exist. Relaxed: only a count.
 };
 extern constinit EpochNumber current_epoch;
 
@@ -128,10 +128,9 @@ class RetireList {
   // ended; a later Reclaim drops it. Requires: new readers cannot find the
   // object, and it was unlinked with release order or stronger. Null is
   // ignored. If there is no memory, the object leaks, because a reader may
-  // still be using it.
-  void Add(Ref<const RefCounted> object);
-  // The same for several, none of them null, at the cost of one.
-  void AddAll(std::span<Ref<const RefCounted>> objects);
+  // still be using it. Each call makes all readers reload the epoch, so combine
+  // objects that are retired often into one.
+  void Add(Ref<const RefCounted> object, size_t size = 1);
 
   // Drops all objects that no reader can be using. Returns true if none is
   // left.
@@ -140,7 +139,12 @@ class RetireList {
   // which destructors run, and may hold locks that these do not need.
   bool ReclaimOwn();
 
-  size_t size() const;  // Objects in the list. Takes no lock.
+  // The sum of the sizes of its objects, as given to Add. Takes no lock.
+  size_t size() const;
+  // The number of threads' slots to which a Reclaim may have to write.
+  static size_t slots() {
+    return internal::current_epoch.slots.load(std::memory_order_relaxed);
+  }
 
  private:
   friend class EpochRegistry;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <latch>
 #include <map>
 #include <memory>
 #include <string>
@@ -13,6 +14,7 @@
 #include "util/memory/chunk_pool.h"
 #include "util/memory/mapping.h"
 #include "util/random.h"
+#include "util/threads/thread_scheduler.h"
 
 namespace lissom::block_cache_test {
 namespace {
@@ -300,6 +302,86 @@ TEST(BlockCache, LargeBlocksThatWereThrownOutDoNotAddUp) {
   }
   EXPECT_LE(most, kBlocks + 4);
 }
+
+TEST(BlockCache, FreesErasedBlocksWhenOthersAreInserted) {
+  BlockCache cache(8 << 20);
+  for (uint64_t i = 0; i < 1000; ++i) {
+    ASSERT_TRUE(cache.InsertIfRoom({1, i}, *Block({1, i}, 4096)));
+    cache.Erase({1, i});
+    ASSERT_LE(living, 300);
+  }
+}
+
+#ifdef LISSOM_CHECKS
+// Counts the locks that the thread takes while the object exists.
+struct LockCounter final : ThreadScheduler {
+  LockCounter() { current = this; }
+  ~LockCounter() override { current = nullptr; }
+  void Reach(const char*) override { ++locks; }
+  void Block(const void*) override {}
+  void Unblock(const void*) override {}
+
+  uint64_t locks = 0;
+};
+
+// A full cache with 16 shards.
+class BlockCacheMisses : public testing::Test {
+ protected:
+  static constexpr int kBlocks = 32 << 10;
+  static constexpr uint64_t kMisses = 16 << 10;
+
+  BlockCacheMisses() {
+    for (int i = 0; i < 3; ++i) Miss();
+  }
+
+  // Inserts kMisses new blocks, and returns the number of locks that it took.
+  uint64_t Miss() {
+    const LockCounter counter;
+    const uint64_t file = cache_.NewFileKey();
+    for (uint64_t i = 0; i < kMisses; ++i) {
+      cache_.Insert({file, i}, Block({file, i}, 4096));
+      most_living_ = std::max(most_living_, living.load());
+    }
+    return counter.locks;
+  }
+
+  BlockCache cache_{size_t{kBlocks} * 4096};
+  int most_living_ = 0;
+};
+
+TEST_F(BlockCacheMisses, CostLittleWithFewAndWithManyThreads) {
+  for (const int count : {2, 64}) {
+    SCOPED_TRACE(count);
+    // A thread's epoch slot remains after the thread has ended.
+    std::latch have_slots(count);
+    std::vector<std::thread> threads(static_cast<size_t>(count));
+    for (std::thread& thread : threads) {
+      thread = std::thread([&have_slots] {
+        const EpochGuard guard;
+        have_slots.arrive_and_wait();
+      });
+    }
+    for (std::thread& thread : threads) thread.join();
+
+    const uint64_t epoch = internal::current_epoch.value;
+    const uint64_t shared_locks = Miss() - kMisses;  // Without the shards'.
+    // Each batch raises the epoch once, and writes to each slot once.
+    const uint64_t batches = internal::current_epoch.value - epoch;
+    EXPECT_LE(batches, kMisses / 60);
+    EXPECT_LE(batches * static_cast<uint64_t>(count), kMisses / 7);
+    EXPECT_LE(shared_locks, 3 * batches);
+    EXPECT_LE(most_living_, kBlocks + kBlocks / 60);
+  }
+}
+
+TEST_F(BlockCacheMisses, DoNotScanAllThreadsWhileOneReaderIsSlow) {
+  const EpochGuard guard;
+  Miss();
+  EXPECT_LE(most_living_, kBlocks + kBlocks / 8 + kBlocks / 50);
+  // This is the lock of the RetireList. A scan would take a second one.
+  EXPECT_LE(Miss(), kMisses);
+}
+#endif
 
 // --- Slots ------------------------------------------------------------------
 
