@@ -92,7 +92,7 @@ enum class Operation : uint8_t {
 };
 inline constexpr size_t kOperations = 7;
 
-class MetricsRecorder {
+class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
  private:
   struct Stripe {
     std::array<std::atomic<uint64_t>, kCounters> counters{};

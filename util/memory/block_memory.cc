@@ -81,7 +81,8 @@ size_t ClassOf(size_t bytes) {
       std::lower_bound(kSizes.begin(), kSizes.end(), bytes) - kSizes.begin());
 }
 
-constexpr size_t kSpareSlots = kThreadSlots + kSharedThreadSlots;
+// It does not grow with the CPUs, so that spares take at most 4% of the memory.
+constexpr size_t kSpareSlots = 40;
 constexpr size_t kSparesAtOnce = 8;
 
 size_t MaxSpareBytes(size_t most_bytes) {
@@ -398,7 +399,7 @@ BlockMemory::Spares* BlockMemory::LockSpares(size_t which) {
   Spares* const all = spares_.load(std::memory_order_acquire);
   if (all == nullptr || 2 * kSizes[which] > MaxSpareBytes(most_bytes()))
     return nullptr;
-  Spares& mine = all[ThreadSlot()];
+  Spares& mine = all[ThreadSlot() % kSpareSlots];
   return mine.TryLock() ? &mine : nullptr;
 }
 

@@ -134,7 +134,7 @@ class BlockMemory final : public RefCounted {
   const OpenMark mark_;
   std::atomic<size_t> most_bytes_;  // Relaxed: only a limit.
   const std::unique_ptr<Class[]> classes_;
-  // Owned; one for each thread slot. Release in BeginSpares.
+  // Owned; the slot of a thread selects one. Release in BeginSpares.
   std::atomic<Spares*> spares_{nullptr};
   std::atomic<size_t> slabs_{0};
   std::atomic<size_t> allowed_empty_{0};  // Slabs. Relaxed: only a limit.

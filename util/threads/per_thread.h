@@ -8,11 +8,12 @@
 #define LISSOM_UTIL_THREADS_PER_THREAD_H_
 
 #include <algorithm>
-#include <array>
 #include <atomic>
 #include <cstdint>
 #include <memory>
 #include <new>
+#include <span>
+#include <type_traits>
 
 #include "util/threads/ref_counted.h"
 #include "util/threads/thread_slot.h"
@@ -25,9 +26,8 @@ class PerThread {
  public:
   PerThread() = default;
   ~PerThread() {
-    const std::unique_ptr<Lines> lines(lines_.load());
-    if (lines == nullptr) return;
-    for (const std::atomic<Line*>& line : *lines) delete line.load();
+    for (const Place& line : lines()) delete line.load();
+    delete[] lines_.load();
   }
   PerThread(const PerThread&) = delete;
   PerThread& operator=(const PerThread&) = delete;
@@ -36,34 +36,39 @@ class PerThread {
 
   // Null: there is no memory.
   T* Mine() {
-    Lines* const lines = Provide(lines_);
-    return lines == nullptr ? nullptr : Provide((*lines)[ThreadSlot()]);
+    Place* const all = Provide<Place[]>(lines_);
+    return all == nullptr ? nullptr : Provide<Line>(all[ThreadSlot()]);
   }
 
   template <typename Visit>
   void ForEach(Visit visit) const {
-    if (empty()) return;
-    for (const std::atomic<Line*>& line : *lines_.load()) {
+    for (const Place& line : lines()) {
       if (T* const value = line.load()) visit(*value);
     }
   }
 
  private:
   struct alignas(64) Line : T {};
-  using Lines =
-      std::array<std::atomic<Line*>, kThreadSlots + kSharedThreadSlots>;
+  using Place = std::atomic<Line*>;
 
-  template <typename U>
+  std::span<const Place> lines() const {
+    const Place* const all = lines_.load();
+    return {all, all == nullptr ? 0 : ThreadSlotCount()};
+  }
+  // If Made is an array, it gets an element for each slot.
+  template <typename Made, typename U>
   static U* Provide(std::atomic<U*>& place) {
     U* there = place.load();
     if (there != nullptr) [[likely]]
       return there;
-    std::unique_ptr<U> made(new (std::nothrow) U());
+    std::unique_ptr<Made> made(std::is_array_v<Made>
+                                   ? new (std::nothrow) U[ThreadSlotCount()]()
+                                   : new (std::nothrow) U());
     return place.compare_exchange_strong(there, made.get()) ? made.release()
                                                             : there;
   }
 
-  std::atomic<Lines*> lines_{nullptr};
+  std::atomic<Place*> lines_{nullptr};
 };
 
 // Counts things that begin and end, perhaps on different threads.

@@ -2,10 +2,9 @@
 // so that threads do not share a cache line, and a reader adds up all stripes.
 // Striped does the same for other data.
 //
-// The first kThreadSlots threads have a stripe each
-// (util/threads/thread_slot.h). They add with a plain load and store, which
-// takes 1 to 2 ns. Other threads share stripes, so they need an atomic
-// read-modify-write.
+// Threads with a slot of their own (util/threads/thread_slot.h) have a stripe
+// each. They add with a plain load and store, which takes 1 to 2 ns. Other
+// threads share stripes, so they need an atomic read-modify-write.
 //
 // Threads: thread-safe. A sum is exact if no thread adds during the call.
 //   Otherwise it may include some of these additions and miss others.
@@ -16,13 +15,14 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 #include "util/threads/thread_slot.h"
 
 namespace lissom {
 
-// A T for each stripe. The members of T must be atomics, because threads beyond
-// kThreadSlots share stripes, and readers read all of them.
+// A T for each stripe. The members of T must be atomics, because threads may
+// share stripes, and readers read all of them.
 template <typename T>
 class Striped {
  public:
@@ -50,7 +50,7 @@ class Striped {
   struct alignas(64) Stripe {
     T value{};
   };
-  std::array<Stripe, kThreadSlots + kSharedThreadSlots> stripes_;
+  std::vector<Stripe> stripes_ = std::vector<Stripe>(ThreadSlotCount());
 };
 
 // Adds to a counter of a stripe, and returns its new value.

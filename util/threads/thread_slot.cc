@@ -1,23 +1,28 @@
 #include "util/threads/thread_slot.h"
 
+#include <algorithm>
+#include <array>
 #include <atomic>
-#include <bit>
+
+#include "util/os/system/process.h"
 
 namespace lissom {
 namespace internal {
 namespace {
 
-// One bit for each slot that belongs to a running thread. The acquire when a
+constexpr uint32_t kMinThreadSlots = kSharedThreadSlots + 32;
+constexpr uint32_t kMaxThreadSlots = kSharedThreadSlots + 1024;
+
+// True for each slot that belongs to a running thread. The acquire when a
 // slot is taken pairs with the release when it is given back. So the next owner
 // sees the counts of the previous one. Without this, counts could get lost,
 // because an owner adds with a load and a store.
-constinit std::atomic<uint32_t> taken{0};
-static_assert(kThreadSlots == 32);
+constinit std::array<std::atomic<bool>, kMaxThreadSlots> taken{};
 constinit std::atomic<uint32_t> next_shared{0};  // Relaxed: any value will do.
 
 uint32_t NextShared() {
-  return kThreadSlots + next_shared.fetch_add(1, std::memory_order_relaxed) %
-                            kSharedThreadSlots;
+  return next_shared.fetch_add(1, std::memory_order_relaxed) %
+         kSharedThreadSlots;
 }
 
 struct GiveBack {
@@ -25,22 +30,19 @@ struct GiveBack {
   ~GiveBack() {
     const uint32_t slot = thread_slot;
     thread_slot = NextShared();
-    taken.fetch_and(~(uint32_t{1} << slot), std::memory_order_release);
+    taken[slot].store(false, std::memory_order_release);
   }
 };
 
 }  // namespace
 
 constinit thread_local uint32_t thread_slot = kNoThreadSlot;
+constinit std::atomic<uint32_t> thread_slot_count{0};
 
 uint32_t TakeThreadSlot() {
-  uint32_t before = taken.load(std::memory_order_relaxed);
-  while (~before != 0) {
-    const int slot = std::countr_one(before);
-    if (taken.compare_exchange_weak(before, before | uint32_t{1} << slot,
-                                    std::memory_order_acquire,
-                                    std::memory_order_relaxed)) {
-      thread_slot = static_cast<uint32_t>(slot);
+  for (uint32_t slot = kSharedThreadSlots; slot < ThreadSlotCount(); ++slot) {
+    if (!taken[slot].exchange(true, std::memory_order_acquire)) {
+      thread_slot = slot;
       // Constructed here, destroyed when the thread ends.
       static thread_local const GiveBack give_back;
       return thread_slot;
@@ -51,4 +53,17 @@ uint32_t TakeThreadSlot() {
 }
 
 }  // namespace internal
+
+uint32_t ThreadSlotCount() {
+  std::atomic<uint32_t>& count = internal::thread_slot_count;
+  if (uint32_t known = count.load(std::memory_order_relaxed); known == 0) {
+    const uint32_t slots = std::clamp(
+        kSharedThreadSlots + static_cast<uint32_t>(sys::ProcessorCount()),
+        internal::kMinThreadSlots, internal::kMaxThreadSlots);
+    // The first result counts, because the CPUs of the process may change.
+    count.compare_exchange_strong(known, slots, std::memory_order_relaxed);
+  }
+  return count.load(std::memory_order_relaxed);
+}
+
 }  // namespace lissom

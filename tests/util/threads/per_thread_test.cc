@@ -11,7 +11,8 @@
 namespace lissom::per_thread_test {
 namespace {
 
-constexpr int kThreads = 50;  // So some share a slot.
+constexpr int kThreads =
+    50;  // So some share a slot, unless there are many CPUs.
 
 void OnAllThreads(const std::function<void(int)>& work) {
   std::latch have_slots(kThreads);

@@ -3,6 +3,7 @@
 // which it stands.
 #include "util/threads/striped_counter.h"
 
+#include <algorithm>
 #include <atomic>
 #include <barrier>
 #include <set>
@@ -11,6 +12,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "util/os/system/process.h"
 
 namespace lissom::striped_counter_test {
 namespace {
@@ -32,8 +34,14 @@ std::vector<uint32_t> SlotsOf(int count) {
   return slots;
 }
 
+TEST(ThreadSlot, HasOneForEachCpuButAtLeast32) {
+  const auto cpus = static_cast<uint32_t>(sys::ProcessorCount());
+  EXPECT_EQ(ThreadSlotCount() - kSharedThreadSlots,
+            std::clamp(cpus, 32u, 1024u));
+}
+
 TEST(ThreadSlot, LivingThreadsHaveOneEach) {
-  const std::vector<uint32_t> slots = SlotsOf(kThreadSlots / 2);
+  const std::vector<uint32_t> slots = SlotsOf(16);
   EXPECT_EQ(std::set<uint32_t>(slots.begin(), slots.end()).size(),
             slots.size());
   for (const uint32_t slot : slots) EXPECT_TRUE(IsExclusive(slot));
@@ -41,23 +49,25 @@ TEST(ThreadSlot, LivingThreadsHaveOneEach) {
 
 TEST(ThreadSlot, ManyThreadsShareTheRest) {
   std::set<uint32_t> own;
-  for (const uint32_t slot : SlotsOf(3 * kThreadSlots)) {
-    ASSERT_LT(slot, kThreadSlots + kSharedThreadSlots);
+  for (const uint32_t slot :
+       SlotsOf(static_cast<int>(ThreadSlotCount()) + 50)) {
+    ASSERT_LT(slot, ThreadSlotCount());
     if (IsExclusive(slot)) {
       EXPECT_TRUE(own.insert(slot).second) << slot;
     }
   }
-  EXPECT_GE(own.size(), kThreadSlots - 1);  // This thread may have one.
+  // This thread may have one.
+  EXPECT_GE(own.size(), ThreadSlotCount() - kSharedThreadSlots - 1);
 }
 
 TEST(ThreadSlot, ComesBackWhenAThreadEnds) {
-  for (uint32_t i = 0; i < 4 * kThreadSlots; ++i) {
+  for (uint32_t i = 0; i < 3 * ThreadSlotCount(); ++i) {
     EXPECT_TRUE(IsExclusive(SlotsOf(1)[0])) << i;
   }
 }
 
 TEST(StripedCounters, SumWhatAllThreadsAdded) {
-  constexpr int kThreads = 3 * kThreadSlots;
+  constexpr int kThreads = 96;
   constexpr uint64_t kTimes = 50'000;
   StripedCounters<2> counters;
   std::barrier all(kThreads);  // Else the first would end before the last.
