@@ -77,7 +77,7 @@ void ManualCompaction::BeginStage(const Version& version) {
   const Version::Level tables =
       version.Overlapping(level_, request_.begin, request_.end);
   if (!tables.empty()) end_ = tables.back()->meta().largest.user_key;
-  last_taken_.reset();
+  last_taken_ = stage_ == Stage::kRewrite ? last_filtered_ : std::nullopt;
   has_begun_ = true;
 }
 
@@ -221,6 +221,9 @@ void ManualCompaction::NoteEnded(const absl::Status& status) {
     end_.reset();
   } else if (!status.ok()) {
     Stop(status);
+  } else if (running_ == 0 && has_begun_ && stage_ == Stage::kRewrite &&
+             request_.ends_in_last_level) {
+    last_filtered_ = last_taken_;
   }
   done_ = !status_.ok() && running_ == 0;
 }

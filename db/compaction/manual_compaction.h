@@ -142,6 +142,9 @@ class ManualCompaction {
   // has no table left to take.
   std::optional<std::string> end_;
   std::optional<TableMetadata> last_taken_;  // By the stage, below level 0.
+  // The rewrite stage continues after this table if it has found the disk full,
+  // because CountAllTablesAsOld makes its own new tables count as old ones.
+  std::optional<TableMetadata> last_filtered_;
   // The largest number of a table that counts as older than the request; 0
   // until it is known.
   uint64_t largest_number_ = 0;

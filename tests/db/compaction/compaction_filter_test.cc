@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -280,6 +281,30 @@ TEST(FilteredRange, RewritesATableWhoseBlobsWereMovedMeanwhile) {
   const CompactionPlan next = scheduler.Next(version, conditions).value();
   EXPECT_EQ(next.reason, CompactionPlan::Reason::kManual);
   EXPECT_EQ(next.inputs.front()->meta().number, 3u);
+}
+
+// Otherwise a request on a nearly full disk might never get past one table.
+TEST(FilteredRange, KeepsItsProgressWhenItFindsTheDiskFull) {
+  ColumnFamilyOptions options;
+  options.target_file_size_base = uint64_t{1} << 20;
+  ManualCompaction request(
+      {.rewrite_last_level = true, .ends_in_last_level = true}, 0);
+  const auto run_next = [&](const char* shape, const absl::Status& status) {
+    const auto version = testing::ParseShape(shape);
+    const std::set<uint64_t> quarantined;
+    const PlanMaker maker(version, options, quarantined);
+    request.CountAllTablesAsOld();
+    request.Settle(maker);
+    const CompactionPlan plan = request.Want(maker).value();
+    request.NoteStarted(plan);
+    request.NoteEnded(status);
+    return plan.inputs.front()->meta().number;
+  };
+  const absl::Status full = WithDetail(absl::ResourceExhaustedError("full"),
+                                       {.kind = ErrorKind::kNoSpace});
+  EXPECT_EQ(run_next("L6: 1[a-b]:60M 2[x-z]:60M", absl::OkStatus()), 1u);
+  EXPECT_EQ(run_next("L6: 3[a-b]:60M 2[x-z]:60M", full), 2u);
+  EXPECT_EQ(run_next("L6: 3[a-b]:60M 2[x-z]:60M", absl::OkStatus()), 2u);
 }
 
 TEST_F(FilteredDb, ARemovalAboveTheLastLevelShowsNoOlderValue) {
