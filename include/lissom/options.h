@@ -197,7 +197,8 @@ struct DBOptions {
   // Preallocate disk space for WAL files, and keep a reserve of space for the
   // case that the disk fills up. If this is false and the disk is full, even
   // deletes and Open may fail (docs/disk-space.md). Setting it to false also
-  // disables map_wal. This option is not saved with the database.
+  // keeps WAL files from being mapped, even with map_wal. This option is not
+  // saved with the database.
   //
   // While another program is filling the disk, writes take space from the
   // reserve. No file system can move space from one file to another atomically,

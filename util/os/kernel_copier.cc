@@ -1,6 +1,7 @@
 #include "util/os/kernel_copier.h"
 
 #include <sys/mman.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <bit>
@@ -46,9 +47,11 @@ bool KernelCopier::Open() noexcept {
   fd_ = file_->file.get();
   offset_ = static_cast<off_t>(end - kMaxBytes);
   slot_ = static_cast<char*>(file_->memory) + offset_;
-  // With its pages reserved, a store into the slot cannot raise SIGBUS.
+  // Once its pages exist, a store into the slot cannot raise SIGBUS. A failed
+  // fallocate could take back the pages of other slots, so this writes them.
+  static constexpr char kZeros[kMaxBytes] = {};
   if (end > ProcessFileSizeLimit() ||
-      sys::file::Reserve(fd_, static_cast<off_t>(end)) < 0) {
+      ::pwrite(fd_, kZeros, kMaxBytes, offset_) != ssize_t{kMaxBytes}) {
     Close();
   }
   return file_ != nullptr;
