@@ -25,14 +25,11 @@ constinit thread_local int requests_of_thread = 0;
 size_t PackingBytes(const CompactionPlan& plan,
                     const ColumnFamilyOptions& options) {
   constexpr size_t kBytesOfTraining = size_t{1} << 20;
-  const auto is_packed = [](const auto& table) {
-    return table->meta().has_value_dictionaries;
-  };
   // Values that a flush could have packed, and has not, mostly keep frames.
   const bool packs =
       CompressionOf(options, plan.output_level).packs_values() &&
       (!CompressionOf(options, plan.start_level).packs_values() ||
-       std::ranges::any_of(plan.tables(), is_packed));
+       SumOf(plan.tables(), &TableMetadata::has_value_dictionaries) > 0);
   if (!packs) return 0;
   return 2 * (kMaxValueDictionaries * sizeof(FrameEncoder) + kBytesOfTraining);
 }

@@ -70,8 +70,7 @@ CompactionPlan WithInputs(CompactionPlan plan, size_t count) {
 }
 
 bool HasDeletes(const CompactionPlan& plan) {
-  return std::ranges::any_of(
-      plan.inputs, [](const auto& table) { return table->meta().Hides() > 0; });
+  return SumOf(plan.inputs, &TableMetadata::Hides) > 0;
 }
 
 // The files of inputs from level 0 stay until the last step. So if the oldest

@@ -84,16 +84,12 @@ void ManualCompaction::BeginStage(const Version& version) {
 void ManualCompaction::EndStage(const Version& version) {
   has_begun_ = false;
   end_.reset();
-  const auto hides = [](const auto& table) {
-    return table->meta().Hides() > 0;
-  };
   if (stage_ != Stage::kRewrite) {
     done_ = stage_ == Stage::kJoin || ++level_ == Version::kLevels;
   } else if (DeepestLevel(version, request_) <= level_) {
     stage_ = Stage::kJoin;
-  } else if (std::ranges::any_of(
-                 version.Overlapping(level_, request_.begin, request_.end),
-                 hides)) {
+  } else if (SumOf(version.Overlapping(level_, request_.begin, request_.end),
+                   &TableMetadata::Hides) > 0) {
     // These tombstones have stayed, because a deeper table now overlaps them.
     // Without any, the stage is repeated for the tables that were moved down.
     stage_ = Stage::kDown;

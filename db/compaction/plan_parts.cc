@@ -121,12 +121,9 @@ std::unique_ptr<InternalIterator> NewInputIterator(const CompactionPlan& plan,
 std::unique_ptr<RangeDeleteStream> NewInputRangeDeletes(
     const CompactionPlan& plan, RangeDeleteStream::Options options) {
   const KeyOrder& order = plan.version->order();
-  const auto has_any = [](const auto& table) {
-    return table->meta().range_deletes > 0;
-  };
   std::vector<RangeDeleteStream::Source> sources;
   for (const auto& [level, run] : plan.runs()) {
-    if (std::ranges::any_of(run, has_any))
+    if (SumOf(run, &TableMetadata::range_deletes) > 0)
       sources.emplace_back(RangeDeleteBlocks{order, run, options.begin});
   }
   if (sources.empty()) return nullptr;
