@@ -27,10 +27,6 @@
 namespace lissom {
 namespace {
 
-double DeadRatio(uint64_t dead, uint64_t live) {
-  return static_cast<double>(dead) / std::max(static_cast<double>(live), 1.0);
-}
-
 uint64_t LiveBytes(const Version& version) {
   return version.blobs().live_bytes() + version.TableBytes();
 }
@@ -38,7 +34,7 @@ uint64_t LiveBytes(const Version& version) {
 // Returns the dead bytes that may stay for each live one if space is ample.
 double AllowedDeadRatio(const PlanSearch& search) {
   const uint64_t base = search.options().max_bytes_for_level_base;
-  return std::clamp(1.5 * DeadRatio(base, LiveBytes(search.version())), 1.0 / 3,
+  return std::clamp(1.5 * RatioOf(base, LiveBytes(search.version())), 1.0 / 3,
                     1.0);
 }
 
@@ -70,7 +66,7 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
   const std::vector<BlobSet::Entry>& files = version.blobs().files();
   std::vector<std::pair<double, size_t>> found;
   for (size_t i = 0; i < files.size(); ++i) {
-    const double ratio = DeadRatio(files[i].dead_bytes(), files[i].live_bytes);
+    const double ratio = RatioOf(files[i].dead_bytes(), files[i].live_bytes);
     if (ratio > least_ratio && files[i].live_bytes <= space.max_budget &&
         !stuck.contains(files[i].number)) {
       found.emplace_back(-ratio, i);
@@ -96,7 +92,7 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
 
 bool IsBlobGarbageUrgent(const PlanSearch& search) {
   const Version& version = search.version();
-  return DeadRatio(version.blobs().dead_bytes(), LiveBytes(version)) >
+  return RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) >
          1.25 * AllowedDeadRatio(search);
 }
 
@@ -104,7 +100,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   const double allowed =
       std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));
-  if (DeadRatio(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
+  if (RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
     return std::nullopt;
   const std::vector<uint64_t> files =
       DeadestFiles(version, allowed, search.space, StuckFiles(search));
@@ -116,7 +112,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
       for (const BlobUse& use : table->meta().blob_files) {
         if (!std::ranges::binary_search(files, use.file.number)) continue;
         const BlobSet::Entry& file = *version.blobs().Find(use.file.number);
-        rank = std::max(rank, DeadRatio(file.dead_bytes(), file.live_bytes));
+        rank = std::max(rank, RatioOf(file.dead_bytes(), file.live_bytes));
       }
       if (rank > 0) tables.insert({rank, {n, table}});
     }

@@ -40,8 +40,7 @@ absl::StatusOr<TableMetadata> RestOf(const KeyOrder& order,
       pin->ApproximateOffset({end, kBeforeAllVersions}, kCompactionReads));
   const uint64_t bytes = std::max<uint64_t>(
       std::min(offset, rest.size - rest.tail_size), rest.is_partial() ? 0 : 1);
-  const double share = static_cast<double>(read.entries) /
-                       static_cast<double>(std::max<uint64_t>(rest.entries, 1));
+  const double share = RatioOf(read.entries, rest.entries);
   for (uint64_t* estimate :
        {&rest.raw_key_bytes, &rest.raw_value_bytes, &rest.old_version_bytes}) {
     *estimate -= static_cast<uint64_t>(share * static_cast<double>(*estimate));

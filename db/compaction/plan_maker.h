@@ -52,6 +52,11 @@ uint64_t SumOf(Version::Tables tables, auto member) {
 uint64_t MaxOf(Version::Tables tables, uint64_t TableMetadata::*member);
 uint64_t TotalBytes(Version::Tables tables);
 
+// Returns a / b. A `b` of 0 counts as 1.
+inline double RatioOf(uint64_t a, uint64_t b) {
+  return static_cast<double>(a) / static_cast<double>(b == 0 ? 1 : b);
+}
+
 // Merges within level 0 and merges of small tables should write one table. But
 // too many range deletes divide it (kMaxTableRangeBytes), and then the same
 // tables could be merged again and again. So the range deletes of the inputs

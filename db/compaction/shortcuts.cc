@@ -112,8 +112,8 @@ void ChooseSegments(const PlanMaker& maker, const CompactionPlan& plan,
   std::vector<std::pair<double, size_t>> by_overlap;
   for (size_t i = 0; i < segments.size(); ++i) {
     if (!segments[i].is_usable || segments[i].upper_bytes == 0) continue;
-    const double overlap = static_cast<double>(segments[i].lower_bytes) /
-                           static_cast<double>(segments[i].upper_bytes);
+    const double overlap =
+        RatioOf(segments[i].lower_bytes, segments[i].upper_bytes);
     if (overlap > maker.options().max_bytes_for_level_multiplier) continue;
     by_overlap.emplace_back(overlap, i);
   }

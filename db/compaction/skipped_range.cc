@@ -32,8 +32,7 @@ bool HasPaid(const TableFile& table, double times, uint64_t time) {
 
 // The first sample does not count, because the range was chosen to begin there.
 double ShareOfSamples(Samples some, Samples all) {
-  return static_cast<double>(some.size() - 1) /
-         static_cast<double>(all.size() - 1);
+  return RatioOf(some.size() - 1, all.size() - 1);
 }
 
 // Returns the samples of the best range. Empty: none is good enough.
@@ -157,8 +156,7 @@ void HandLostTimeOn(const CompactionPlan& plan, const Version& after) {
     uint64_t lost = 0;
     for (const auto& table : plan.overlapping) lost += table->lost_time();
     const Version::Level tables = after.Overlapping(level, plan.span());
-    const double per_byte =
-        static_cast<double>(lost) / static_cast<double>(TotalBytes(tables) + 1);
+    const double per_byte = RatioOf(lost, TotalBytes(tables) + 1);
     for (const auto& table : tables) {
       table->AddLostTime(static_cast<uint64_t>(
           per_byte * static_cast<double>(table->meta().size)));

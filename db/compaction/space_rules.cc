@@ -37,15 +37,12 @@ double ReclaimedPerByte(const PlanSearch& search, int level,
                         const TablePtr& table, bool goes_down) {
   // The assumed probability that a value hides an older value of its key.
   constexpr double kOverwrites = 0.25;
-  const auto ratio = [](uint64_t a, uint64_t b) {
-    return static_cast<double>(a) / std::max(static_cast<double>(b), 1.0);
-  };
   const TableMetadata& meta = table->meta();
   double dead = 0;  // The share of the table itself.
   if (ExpiryDueAt(meta) <= search.conditions.expired_by) dead += 1.0 / 3;
   if (search.conditions.AllSee(meta)) {
-    dead += ratio(meta.old_version_bytes, UncompressedBytes(meta));
-    if (level == kLastLevel) dead += ratio(meta.Hides(), meta.entries);
+    dead += RatioOf(meta.old_version_bytes, UncompressedBytes(meta));
+    if (level == kLastLevel) dead += RatioOf(meta.Hides(), meta.entries);
   }
   const double hiding =
       static_cast<double>(meta.Hides()) +
@@ -63,16 +60,16 @@ double ReclaimedPerByte(const PlanSearch& search, int level,
     uint64_t bytes = TotalBytes(older);
     if (n == level || std::exchange(is_next, false)) written += bytes;
     for (const auto& each : older) bytes += each->meta().blob_bytes;
-    hidden +=
-        std::min(static_cast<double>(bytes),
-                 hiding * ratio(bytes, SumOf(older, &TableMetadata::entries)));
+    hidden += std::min(
+        static_cast<double>(bytes),
+        hiding * RatioOf(bytes, SumOf(older, &TableMetadata::entries)));
   }
   if (goes_down && !search.Waits(table)) {
     hidden =
         std::max(hidden, static_cast<double>(HiddenFromAll(search, *table)));
   }
-  return std::min(dead, 1.0) * ratio(meta.size + meta.blob_bytes, written) +
-         hidden * ratio(1, written);
+  return std::min(dead, 1.0) * RatioOf(meta.size + meta.blob_bytes, written) +
+         hidden * RatioOf(1, written);
 }
 
 // Is a quarter of this table below level 0 tombstones? In the last level a
