@@ -30,9 +30,6 @@ class JsonLine {
     AppendJsonString(&text_, value);
     return *this;
   }
-  JsonLine& Add(std::string_view name, const char* value) {
-    return Add(name, std::string_view(value));
-  }
   template <std::integral T>
   JsonLine& Add(std::string_view name, T value) {
     Name(name);
