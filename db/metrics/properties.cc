@@ -200,15 +200,10 @@ Name Split(std::string_view name) {
 absl::Status NoSuchProperty(std::string_view name) {
   // The given name may have any length. Our names have fewer than 64 bytes.
   const Name parts = Split(name.substr(0, 64));
-  const Property* nearest = nullptr;
-  size_t least = SIZE_MAX;
-  for (const Property& property : Properties()) {
-    const size_t distance = EditDistance(parts.rest, property.name);
-    if (distance < least) {
-      least = distance;
-      nearest = &property;
-    }
-  }
+  const auto nearest =
+      std::ranges::min_element(Properties(), {}, [&](const Property& property) {
+        return EditDistance(parts.rest, property.name);
+      });
   return absl::InvalidArgumentError(absl::StrCat(
       "no property \"", Escape(name), "\"; the closest match is \"",
       ToAbsl(parts.prefix), nearest->Shown(),

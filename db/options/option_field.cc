@@ -322,13 +322,12 @@ absl::StatusOr<size_t> FindOption(const std::vector<OptionField>& fields,
   // The given name may have any length. Ours have fewer than 64 bytes.
   const std::string lower = absl::AsciiStrToLower(ToAbsl(name.substr(0, 64)));
   Options any;
-  std::string_view nearest;
-  size_t min_distance = SIZE_MAX;
-  for (const OptionField& field : FieldsOfDatabase(any)) {
-    const size_t distance = EditDistance(lower, field.name);
-    if (distance < min_distance) nearest = field.name;
-    min_distance = std::min(min_distance, distance);
-  }
+  const std::vector<OptionField> all = FieldsOfDatabase(any);
+  const auto distance = [&](const OptionField& field) {
+    return EditDistance(lower, field.name);
+  };
+  const std::string_view nearest =
+      std::ranges::min_element(all, {}, distance)->name;
   if (nearest == name) {
     return absl::InvalidArgumentError(absl::StrCat(
         ToAbsl(name),
