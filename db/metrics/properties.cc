@@ -9,6 +9,7 @@
 #include "absl/strings/str_format.h"
 #include "db/metrics/metric_fields.h"
 #include "db/metrics/stats_text.h"
+#include "util/excess.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -92,12 +93,10 @@ std::string RatioOfLevel(const PropertySource& s, int level) {
 }
 
 uint64_t SealedMemtables(const PropertySource& s) {
-  return s.metrics.memtables > 0 ? s.metrics.memtables - 1 : 0;
+  return Excess(s.metrics.memtables, 1);
 }
 uint64_t SealedEntries(const PropertySource& s) {
-  return s.metrics.memtable_entries -
-         std::min(s.metrics.memtable_entries,
-                  s.metrics.active_memtable_entries);
+  return Excess(s.metrics.memtable_entries, s.metrics.active_memtable_entries);
 }
 uint64_t SealedDeletes(const PropertySource& s) {
   return s.metrics.memtable_deletes - s.metrics.active_memtable_deletes;
