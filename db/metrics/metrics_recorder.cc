@@ -105,7 +105,7 @@ void MetricsRecorder::AddLatency(Operation operation, absl::Duration time) {
 }
 
 void MetricsRecorder::AddStall(StallCause cause, absl::Duration time) {
-  stalls_[static_cast<size_t>(cause)].times.Add(Nanos(time));
+  stalls_[static_cast<size_t>(cause)].Add(Nanos(time));
 }
 
 void MetricsRecorder::AddFlush(uint64_t bytes, absl::Duration time) {
@@ -149,7 +149,7 @@ LatencySummary MetricsRecorder::Latency(Operation operation) const {
 
 uint64_t MetricsRecorder::StallMicros() const {
   uint64_t micros = 0;
-  for (const StallFigures& stall : stalls_) micros += stall.times.Sum() / 1000;
+  for (const auto& times : stalls_) micros += times.Sum() / 1000;
   return micros;
 }
 
@@ -157,7 +157,7 @@ void MetricsRecorder::ReadInto(Metrics* metrics) const {
   ReadCounters(metrics);
   ReadLevels(metrics);
   for (size_t i = 0; i < stalls_.size(); ++i) {
-    const LatencySummary times = Summary(stalls_[i].times.Read());
+    const LatencySummary times = Summary(stalls_[i].Read());
     metrics->stalls[i] = {.count = times.count,
                           .micros = times.sum / 1000,
                           .p99_micros = times.p99 / 1000,

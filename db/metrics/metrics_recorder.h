@@ -187,9 +187,6 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
     std::atomic<uint64_t> written_bytes{0};
     std::atomic<uint64_t> micros{0};
   };
-  struct StallFigures {
-    ConcurrentLatencyHistogram times{1};
-  };
 
   static uint32_t DrawGap(Stripe& stripe);
   void ReadCounters(Metrics* metrics) const;
@@ -199,7 +196,7 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
   Clock& clock_;
   Striped<Stripe> stripes_;
   std::array<ConcurrentLatencyHistogram, kOperations> latencies_;
-  std::array<StallFigures, kStallCauses> stalls_;
+  std::array<ConcurrentLatencyHistogram, kStallCauses> stalls_;
   std::array<LevelFigures, Metrics::kLevels> levels_;
   // Relaxed, as above.
   std::atomic<uint64_t> flushes_{0};

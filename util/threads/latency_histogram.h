@@ -107,7 +107,7 @@ class LatencyHistogram {
 class ConcurrentLatencyHistogram {
  public:
   // Requires: stripes > 0.
-  explicit ConcurrentLatencyHistogram(size_t stripes) : stripes_(stripes) {}
+  explicit ConcurrentLatencyHistogram(size_t stripes = 1) : stripes_(stripes) {}
 
   void Add(uint64_t nanos) {
     Stripe& stripe = stripes_[ThreadSlot() % stripes_.size()];
