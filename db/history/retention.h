@@ -30,10 +30,12 @@
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
+#include <utility>
 #include <vector>
 
 #include "db/history/visibility.h"
 #include "table/format/internal_key.h"
+#include "util/check.h"
 
 namespace lissom {
 
@@ -49,7 +51,11 @@ class Retention {
   };
 
   // `snapshots` are in ascending order, and the last one stands for now.
-  explicit Retention(std::vector<SequenceNumber> snapshots);
+  explicit Retention(std::vector<SequenceNumber> snapshots)
+      : snapshots_(std::move(snapshots)) {
+    LISSOM_DCHECK(!snapshots_.empty());
+    LISSOM_DCHECK(std::is_sorted(snapshots_.begin(), snapshots_.end()));
+  }
 
   // Call this before the newest version of each key.
   void StartKey() { stripe_ = kNoStripe; }
