@@ -4,6 +4,7 @@
 #define LISSOM_UTIL_BINDING_FILTER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 
 #include "lissom/compaction_filter.h"
@@ -22,6 +23,14 @@ struct BindingFilterContext : CompactionFilter::Context {
   // During a call of the filter, this returns how many snapshots are too old to
   // see the value. Requires: the value is not the result of a merge.
   std::function<size_t()> older_snapshots = nullptr;
+};
+
+// A compaction filter that also learns the expiry time of each value.
+class ExpiryAwareFilter : public CompactionFilter {
+ public:
+  // A compaction calls this before each call of Filter, with the expiry time in
+  // microseconds, or with 0 if the value has none.
+  virtual void NoteExpiry(uint64_t expiry) = 0;
 };
 
 }  // namespace lissom

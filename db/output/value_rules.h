@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "db/version/expired_times.h"
 #include "table/format/internal_key.h"
-#include "util/write_times.h"
+#include "util/binding_filter.h"
 
 namespace lissom {
 

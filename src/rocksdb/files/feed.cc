@@ -9,10 +9,10 @@
 #include "absl/time/time.h"
 #include "db/bindings.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/write_times.h"
 #include "src/rocksdb/timestamps/version_writes.h"
 #include "src/rocksdb/written.h"
 #include "util/coding.h"
-#include "util/write_times.h"
 
 namespace lissom::rocksdb_c {
 namespace {

@@ -11,7 +11,8 @@
 #include "lissom/clock.h"
 #include "lissom/status.h"
 #include "src/rocksdb/errors.h"
-#include "util/write_times.h"
+#include "src/rocksdb/open/write_times.h"
+#include "util/binding_filter.h"
 
 namespace lissom::rocksdb_c {
 namespace {

@@ -1,5 +1,5 @@
 // The column families of a database that was opened with a TTL. As in RocksDB,
-// each value stores its write time (util/write_times.h), and compactions remove
+// each value stores its write time (write_times.h), and compactions remove
 // the values that are older than the TTL of the current open. Values with an
 // ordinary expiry time or with none, as releases up to 0.7.0 and `lissom
 // import` wrote them, are not affected by that TTL.

@@ -17,12 +17,12 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "lissom/testing/memory_file_system.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/write_times.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/src/rocksdb/import_metadata.h"
 #include "util/coding.h"
 #include "util/hash.h"
 #include "util/threads/sync_point.h"
-#include "util/write_times.h"
 
 namespace lissom::family_export_test {
 namespace {

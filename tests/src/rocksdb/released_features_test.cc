@@ -15,6 +15,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/write_times.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/src/rocksdb/c_helpers.h"
 #include "tests/src/rocksdb/import_metadata.h"
@@ -24,7 +25,6 @@
 #include "tests/src/sha256.h"
 #include "tests/support/expect_ok.h"
 #include "util/coding.h"
-#include "util/write_times.h"
 
 namespace lissom::released_features_test {
 namespace {

@@ -8,10 +8,10 @@
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/write_times.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/expect_ok.h"
 #include "util/coding.h"
-#include "util/write_times.h"
 
 namespace lissom::ttl_test {
 namespace {

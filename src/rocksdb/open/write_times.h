@@ -3,12 +3,10 @@
 // an expiry time that is exactly 6000 years later, by giving the column family
 // this expire_after. The engine never reaches such a time, so only the
 // compaction filter of the binding removes these values.
-#ifndef LISSOM_UTIL_WRITE_TIMES_H_
-#define LISSOM_UTIL_WRITE_TIMES_H_
+#ifndef LISSOM_SRC_ROCKSDB_OPEN_WRITE_TIMES_H_
+#define LISSOM_SRC_ROCKSDB_OPEN_WRITE_TIMES_H_
 
 #include <cstdint>
-
-#include "lissom/compaction_filter.h"
 
 namespace lissom {
 
@@ -24,14 +22,6 @@ constexpr int64_t WriteTimeOf(uint64_t expiry) {
   return time >= 0 && time <= UINT32_MAX ? time : -1;
 }
 
-// A compaction filter that also learns the expiry time of each value.
-class ExpiryAwareFilter : public CompactionFilter {
- public:
-  // A compaction calls this before each call of Filter, with the expiry time in
-  // microseconds, or with 0 if the value has none.
-  virtual void NoteExpiry(uint64_t expiry) = 0;
-};
-
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_WRITE_TIMES_H_
+#endif  // LISSOM_SRC_ROCKSDB_OPEN_WRITE_TIMES_H_
