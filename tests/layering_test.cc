@@ -48,6 +48,7 @@ const std::vector<std::vector<std::string>> kLayers = {
     {"db/control/"},
     {"db/transaction/", "db/repair/", "db/read_only/", "db/ingest/"},
     {"db/"},
+    {"src/text/"},
     {"src/distributed/cluster/map/"},
     {"src/distributed/cluster/record/"},
     {"src/distributed/cluster/store/"},

@@ -60,13 +60,6 @@ std::optional<uint32_t> TakeUtf8(std::string_view* bytes) {
   return code;
 }
 
-bool IsUtf8(std::string_view bytes) {
-  while (!bytes.empty()) {
-    if (!TakeUtf8(&bytes).has_value()) return false;
-  }
-  return true;
-}
-
 std::optional<char> HexByte(std::string_view text) {
   if (text.size() < 2) return std::nullopt;
   uint8_t byte = 0;
@@ -74,17 +67,6 @@ std::optional<char> HexByte(std::string_view text) {
   if (std::from_chars(text.data(), end, byte, 16).ptr != end)
     return std::nullopt;
   return static_cast<char>(byte);
-}
-
-std::optional<std::string> HexBytes(std::string_view digits) {
-  std::string bytes;
-  bytes.reserve(digits.size() / 2);
-  for (; !digits.empty(); digits.remove_prefix(2)) {
-    const std::optional<char> byte = HexByte(digits);
-    if (!byte.has_value()) return std::nullopt;
-    bytes += *byte;
-  }
-  return bytes;
 }
 
 std::string PrintableText(std::string_view bytes) {

@@ -32,15 +32,9 @@ std::string Escape(std::string_view bytes, size_t max_bytes = 64);
 // Requires: `bytes` is not empty.
 std::optional<uint32_t> TakeUtf8(std::string_view* bytes);
 
-// True if `bytes` are UTF-8 as RFC 3629 has it: no overlong forms, no
-// surrogates, nothing above U+10FFFF.
-bool IsUtf8(std::string_view bytes);
-
 // Returns the byte that the first two characters of `text` encode, or nullopt
 // if they are not two hexadecimal digits. Letters may have either case.
 std::optional<char> HexByte(std::string_view text);
-// The same for all of `digits`, two for each byte.
-std::optional<std::string> HexBytes(std::string_view digits);
 
 // Returns `bytes` with control characters and everything that is not UTF-8
 // written as \xNN. For paths in messages.

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "util/escape_markup.h"
+#include "src/text/escape_markup.h"
 
 namespace lissom::tools {
 

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "src/text/encodings.h"
 #include "util/strings.h"
 
 namespace lissom::tools {

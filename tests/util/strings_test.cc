@@ -86,12 +86,7 @@ TEST(DurationText, HasTheUnitThatFits) {
   EXPECT_EQ(DurationText(-absl::Seconds(1)), "-1000000000 ns");
 }
 
-TEST(HexBytes, NeedsTwoDigitsForEachByte) {
-  EXPECT_EQ(HexBytes(""), "");
-  EXPECT_EQ(HexBytes("09afAF"), "\x09\xaf\xaf");
-  for (const char* bad : {"6", "616", "6g", "g6", "0x61", "+6", " 6"}) {
-    EXPECT_EQ(HexBytes(bad), std::nullopt) << bad;
-  }
+TEST(HexByte, ReadsTheFirstTwoDigits) {
   EXPECT_EQ(HexByte("61 and more"), 'a');
 }
 

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/options/option_values.h"
+#include "src/text/encodings.h"
 #include "src/tools/import/import.h"
 #include "src/tools/import/merge_rule.h"
 #include "src/tools/signals.h"
@@ -15,7 +16,6 @@
 #include "src/tools/text.h"
 #include "util/json_line.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 
 namespace lissom::tools {
 namespace {

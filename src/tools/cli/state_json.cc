@@ -9,8 +9,8 @@
 
 #include "db/metrics/metric_fields.h"
 #include "nlohmann/json.hpp"
+#include "src/text/encodings.h"
 #include "src/tools/text.h"
-#include "util/strings.h"
 
 namespace lissom::tools {
 namespace {

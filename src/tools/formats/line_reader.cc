@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "src/text/encodings.h"
 #include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

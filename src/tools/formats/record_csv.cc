@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "src/text/encodings.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
 #include "util/status_macros.h"

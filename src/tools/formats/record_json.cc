@@ -26,6 +26,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "nlohmann/json.hpp"
+#include "src/text/encodings.h"
 #include "src/tools/formats/expiry_text.h"
 #include "src/tools/formats/line_format.h"
 #include "src/tools/formats/record_formats.h"

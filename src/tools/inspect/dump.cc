@@ -4,6 +4,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
+#include "src/text/encodings.h"
 #include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"

@@ -1,16 +1,17 @@
 // Bytes as text and back.
 #include "src/tools/text.h"
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
+#include "src/text/encodings.h"
 #include "src/tools/words.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
-#include "util/strings.h"
 
 namespace lissom::tools::text_test {
 namespace {
@@ -101,6 +102,14 @@ TEST(Hex, BrokenDigitsAreErrors) {
   for (const char* text : {"1", "0x1", "6g", "0x0x", "6 1", "-1", "x"}) {
     EXPECT_EQ(FromHex(text).status().code(), absl::StatusCode::kInvalidArgument)
         << text;
+  }
+}
+
+TEST(HexBytes, NeedsTwoDigitsForEachByte) {
+  EXPECT_EQ(HexBytes(""), "");
+  EXPECT_EQ(HexBytes("09afAF"), "\x09\xaf\xaf");
+  for (const char* bad : {"6", "616", "6g", "g6", "0x61", "+6", " 6"}) {
+    EXPECT_EQ(HexBytes(bad), std::nullopt) << bad;
   }
 }
 

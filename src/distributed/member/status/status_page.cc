@@ -14,7 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "src/distributed/member/status/overview.h"
 #include "src/distributed/member/status/status_page_style.h"
-#include "util/escape_markup.h"
+#include "src/text/escape_markup.h"
 #include "util/strings.h"
 
 namespace lissom {

@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "src/text/encodings.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

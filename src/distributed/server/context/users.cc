@@ -15,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/distributed/server/context/settings_file.h"
+#include "src/text/encodings.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 

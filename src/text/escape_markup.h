@@ -1,6 +1,6 @@
 // Escapes text for HTML and SVG.
-#ifndef LISSOM_UTIL_ESCAPE_MARKUP_H_
-#define LISSOM_UTIL_ESCAPE_MARKUP_H_
+#ifndef LISSOM_SRC_TEXT_ESCAPE_MARKUP_H_
+#define LISSOM_SRC_TEXT_ESCAPE_MARKUP_H_
 
 #include <string>
 #include <string_view>
@@ -21,4 +21,4 @@ inline std::string EscapeMarkup(std::string_view text) {
 
 }  // namespace lissom
 
-#endif  // LISSOM_UTIL_ESCAPE_MARKUP_H_
+#endif  // LISSOM_SRC_TEXT_ESCAPE_MARKUP_H_
