@@ -115,9 +115,6 @@ class CompactionScheduler {
   }
   // The disk space that the running plans may use in addition to their tables.
   uint64_t running_budget() const;
-  bool quarantined(uint64_t number) const {
-    return state_.quarantined.contains(number);
-  }
 
   // Those of the running plans and of an ingestion.
   Claims AllClaims() const;

@@ -181,10 +181,11 @@ TEST_F(Scheduler, PutsADamagedTableAsideInsteadOfWaiting) {
   const VersionPtr version = ParseShape(kDue);
   ASSERT_EQ(Next(version), "compact 12 L5 + 15 L6 -> L6");
   Finish(0, CorruptionError("/db/000015.sst", 7, "bad block"), version);
-  EXPECT_TRUE(scheduler_.quarantined(15));
   EXPECT_EQ(scheduler_.RetryAt(), std::nullopt);
   EXPECT_EQ(scheduler_.error().code(), absl::StatusCode::kDataLoss);
   EXPECT_EQ(Next(version), "compact 11 L5 + 14 L6 -> L6");
+  // A plan gets the numbers of all files in quarantine.
+  EXPECT_EQ(plans_.back().damaged_blob_files, std::vector<uint64_t>{15});
   EXPECT_EQ(Next(version), "compact 4 3 2 1 L0 -> L5");
   EXPECT_EQ(Next(version), "nothing");
 }
