@@ -131,9 +131,8 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
   if (plan.is_only_an_edit() || plan.measures() || space.shortage > 0) return;
   std::set<uint64_t> files;
-  uint64_t bytes = 0;
+  const uint64_t bytes = SumOf(plan.tables(), &TableMetadata::blob_bytes);
   for (const auto& table : plan.tables()) {
-    bytes += table->meta().blob_bytes;
     for (const BlobUse& use : table->meta().blob_files) {
       if (files.size() < kMaxBlobFilesOfTable) files.insert(use.file.number);
     }

@@ -172,14 +172,13 @@ uint64_t CompactionPlan::moved_blob_bytes() const {
 
 std::pair<ExpiryTime, ExpiryTime> CompactionPlan::expiries() const {
   if (moves() || (removes() && reason != Reason::kExpiry)) return {};
+  const Version::Level all = tables();
   ExpiryTime first = 0;
-  ExpiryTime last = 0;
-  for (const auto& table : tables()) {
+  for (const auto& table : all) {
     const ExpiryTime time = table->meta().first_expiry;
     if (time != 0 && (first == 0 || time < first)) first = time;
-    last = std::max(last, table->meta().last_expiry);
   }
-  return {first, first == 0 ? 0 : last};
+  return {first, first == 0 ? 0 : MaxOf(all, &TableMetadata::last_expiry)};
 }
 
 absl::Status CheckPlan(const CompactionPlan& plan) {

@@ -20,23 +20,22 @@ uint64_t LeastBudget(const CompactionPlan& plan) {
 // Returns the bytes that the plan writes if each of its tombstones hides one of
 // its values.
 uint64_t HopedForBytes(const CompactionPlan& plan) {
-  double bytes = 0;
+  const Version::Level all = plan.tables();
+  const auto bytes = static_cast<double>(TotalBytes(all));
+  const auto hides = static_cast<double>(SumOf(all, &TableMetadata::Hides));
   double value_bytes = 0;
   double values = 0;
-  double tombstones = 0;
-  for (const auto& table : plan.tables()) {
+  for (const auto& table : all) {
     const TableMetadata& meta = table->meta();
     const auto size = static_cast<double>(meta.size);
     const auto its_values = static_cast<double>(meta.entries - meta.tombstones);
-    bytes += size;
     value_bytes +=
         size * its_values / std::max(static_cast<double>(meta.entries), 1.0);
     values += its_values;
-    tombstones += static_cast<double>(meta.Hides());
   }
   if (values == 0) return static_cast<uint64_t>(bytes);
-  return static_cast<uint64_t>(bytes - value_bytes *
-                                           std::min(1.0, tombstones / values));
+  return static_cast<uint64_t>(bytes -
+                               value_bytes * std::min(1.0, hides / values));
 }
 
 // Returns the min number of inputs for the plan. If its tables should be merged
