@@ -41,7 +41,7 @@ double AllowedDeadRatio(const PlanSearch& search) {
 // Returns the files in quarantine and those that cannot be emptied now, because
 // a table that refers to them is damaged or too large for the disk.
 std::set<uint64_t> StuckFiles(const PlanSearch& search) {
-  const std::set<uint64_t>& quarantined = search.state.quarantined;
+  const std::set<uint64_t>& quarantined = search.quarantined();
   std::set<uint64_t> stuck = quarantined;
   for (int n = 0; n < Version::kLevels; ++n) {
     for (const auto& table : search.version().level(n)) {

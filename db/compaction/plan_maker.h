@@ -161,6 +161,7 @@ class PlanMaker {
   const ColumnFamilyOptions& options() const { return options_; }
   const LevelTargets& targets() const { return targets_; }
   const Claims& claims() const { return claims_; }
+  const std::set<uint64_t>& quarantined() const { return quarantined_; }
   std::vector<DueLevel> DueLevels() const {
     return DueLevelsOf(*version_, targets_, claims_.leaving);
   }

@@ -103,7 +103,6 @@ PlanSearch::PlanSearch(std::shared_ptr<const Version> version,
                 std::move(claims),
                 current.allows_postponing ? &remembered.patience : nullptr),
       conditions(current),
-      state(remembered),
       front_deletes(FrontDeletes(this->version())),
       space(current.space) {}
 

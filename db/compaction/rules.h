@@ -95,7 +95,6 @@ struct PlanSearch : PlanMaker {
   uint64_t MaxMergedBytes() const { return conditions.space.max_budget / 4; }
 
   const CompactionConditions& conditions;
-  const RuleState& state;
   const Version::Level front_deletes;
 
   // The scheduler sets these.
