@@ -186,23 +186,6 @@ LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
              : LogBodyVerdict::kMalformed;
 }
 
-[[gnu::cold]] absl::Status LogBodyError(LogBodyVerdict verdict,
-                                        const std::string& path,
-                                        uint64_t offset) {
-  switch (verdict) {
-    case LogBodyVerdict::kOk:
-      return absl::OkStatus();
-    case LogBodyVerdict::kMalformed:
-      return CorruptionError(path, offset, "malformed log record");
-    case LogBodyVerdict::kNewer:
-      break;
-  }
-  return WithDetail(
-      absl::UnimplementedError(absl::StrCat(
-          path, ": log record of a newer lissom at offset ", offset)),
-      {.file = path, .offset = offset});
-}
-
 [[gnu::cold]] std::optional<uint64_t> LengthOfLogBody(std::string_view bytes) {
   Decoder in(bytes);
   uint8_t tag;

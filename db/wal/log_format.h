@@ -131,9 +131,6 @@ struct LogBody {
 enum class LogBodyVerdict { kOk, kMalformed, kNewer };
 LogBodyVerdict ParseLogBody(std::string_view body, const LogHeader& header,
                             LogBody* out);
-// The status for that verdict on the record at `offset` of the file `path`.
-absl::Status LogBodyError(LogBodyVerdict verdict, const std::string& path,
-                          uint64_t offset);
 
 // Returns the length of the body that begins with `bytes`, according to its
 // fields, of which the payload is the last. nullopt: no payload begins there.

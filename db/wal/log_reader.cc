@@ -254,9 +254,16 @@ bool LogReader::Rep::Verify(uint64_t at, std::string_view record,
 // skipped, and it is not the end of the log.
 absl::Status LogReader::Rep::Parse(uint64_t at, std::string_view record,
                                    LogBody* body) const {
-  return LogBodyError(
-      ParseLogBody(record.substr(kLogRecordHeaderBytes), header.header, body),
-      file.path(), at);
+  const LogBodyVerdict verdict =
+      ParseLogBody(record.substr(kLogRecordHeaderBytes), header.header, body);
+  if (verdict == LogBodyVerdict::kOk) return absl::OkStatus();
+  if (verdict == LogBodyVerdict::kMalformed) {
+    return CorruptionError(file.path(), at, "malformed log record");
+  }
+  return WithDetail(
+      absl::UnimplementedError(absl::StrCat(
+          file.path(), ": log record of a newer lissom at offset ", at)),
+      {.file = file.path(), .offset = at});
 }
 
 // Returns whether there is a valid record at `offset`, and if so makes it the
