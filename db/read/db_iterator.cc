@@ -19,7 +19,6 @@
 #include "table/merging_iterator.h"
 #include "util/check.h"
 #include "util/guarded.h"
-#include "util/strings.h"
 
 namespace lissom {
 namespace {

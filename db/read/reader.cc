@@ -16,7 +16,6 @@
 #include "util/guarded.h"
 #include "util/os/unmapped_reads.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 #include "util/threads/overlapped_calls.h"
 #include "util/threads/sync_point.h"
 

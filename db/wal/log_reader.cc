@@ -13,7 +13,6 @@
 #include "util/coding.h"
 #include "util/error.h"
 #include "util/status_macros.h"
-#include "util/strings.h"
 
 namespace lissom {
 namespace {
