@@ -129,6 +129,10 @@ struct CompactionPlan {
   bool measures() const { return kind == Kind::kMeasure; }
   // True if the plan reads and writes no tables.
   bool is_only_an_edit() const { return moves() || removes(); }
+  // True if the outputs are not cut at the target size of a table.
+  bool wants_few_tables() const {
+    return output_level == 0 || reason == Reason::kSmallTables;
+  }
   // Returns the level of overlapping[index].
   int LevelOfOverlapping(size_t index) const {
     return index < passed ? output_level - 1 : output_level;

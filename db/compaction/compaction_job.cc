@@ -174,8 +174,7 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   // its size is only an estimate, which may be far above the size of the
   // compressed file. Only too many range deletes divide such a table, and the
   // pickers avoid that (kMaxMergedRangeBytes).
-  if (plan.output_level == 0 ||
-      plan.reason == CompactionPlan::Reason::kSmallTables) {
+  if (plan.wants_few_tables()) {
     options.target_bytes = UINT64_MAX;
     options.grandparents.clear();
   }

@@ -42,11 +42,7 @@ uint64_t HopedForBytes(const CompactionPlan& plan) {
 // with each other, one table alone must not be rewritten: it would be picked
 // again and again.
 size_t LeastInputs(const CompactionPlan& plan) {
-  if (plan.output_level == 0 ||
-      plan.reason == CompactionPlan::Reason::kSmallTables) {
-    return std::min<size_t>(plan.inputs.size(), 2);
-  }
-  return 1;
+  return plan.wants_few_tables() ? std::min<size_t>(plan.inputs.size(), 2) : 1;
 }
 
 // Returns the plan with `count` of its inputs. If the plan takes tables out of

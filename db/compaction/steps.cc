@@ -55,10 +55,7 @@ CompactionPlan FirstStep(const CompactionPlan& plan) {
 uint64_t StepBytes(const CompactionPlan& step,
                    const ColumnFamilyOptions& options) {
   // These plans must have a certain number of outputs.
-  if (step.output_level == 0 || step.cuts.divide() ||
-      step.reason == CompactionPlan::Reason::kSmallTables) {
-    return 0;
-  }
+  if (step.wants_few_tables() || step.cuts.divide()) return 0;
   if (compactions_are_interrupted) return 1;
   // Each step takes two more syncs, and seeks in all inputs. So if tables are
   // small, it writes as much as four flushes do.
