@@ -39,8 +39,7 @@ class Bytewise final : public Comparator {
     if (byte + 1 < next || shared + 1 < limit.size()) {
       // The new byte is less than `next`, or the result is a shorter prefix of
       // the limit. In both cases the result is less than the limit.
-      (*start)[shared] = static_cast<char>(byte + 1);
-      start->resize(shared + 1);
+      Increment(start, shared);
       return;
     }
     // The new byte would be `next`, the last byte of the limit. So the
