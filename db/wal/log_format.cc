@@ -9,7 +9,6 @@
 #include "util/coding.h"
 #include "util/error.h"
 #include "util/hash.h"
-#include "util/strings.h"
 
 namespace lissom {
 namespace {
@@ -126,8 +125,8 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   if (out.header.number != number) {
     return CorruptionError(
         path, kNumberAt,
-        ToStd(absl::StrCat("the header has file number ", out.header.number,
-                           ", which does not match the file name")));
+        absl::StrCat("the header has file number ", out.header.number,
+                     ", which does not match the file name"));
   }
   if (out.length >= kLongHeaderBytes) {
     out.header.abandoned =
