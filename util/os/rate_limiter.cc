@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 
+#include "util/status_macros.h"
 #include "util/threads/fork.h"
 #include "util/threads/mutex.h"
 
@@ -84,8 +85,7 @@ class TokenBucket final : public RateLimiter {
   }
 
   absl::Status SetBytesPerSecond(uint64_t bytes_per_second) override {
-    absl::Status status = CheckRate(bytes_per_second);
-    if (!status.ok()) return status;
+    LISSOM_RETURN_IF_ERROR(CheckRate(bytes_per_second));
     if (!mark_.open()) return InheritedError();
     const absl::Duration now = clock_->Monotonic();
     MutexLock lock(mu_);
@@ -195,9 +195,8 @@ absl::Status RateLimiter::SetBytesPerSecond(uint64_t) {
 
 absl::StatusOr<std::shared_ptr<RateLimiter>> RateLimiter::NewTokenBucket(
     uint64_t bytes_per_second, const TokenBucketOptions& options) {
-  absl::Status status = CheckRate(bytes_per_second);
-  if (status.ok()) status = CheckOptions(options);
-  if (!status.ok()) return status;
+  LISSOM_RETURN_IF_ERROR(CheckRate(bytes_per_second));
+  LISSOM_RETURN_IF_ERROR(CheckOptions(options));
   return std::make_shared<TokenBucket>(bytes_per_second, options);
 }
 
