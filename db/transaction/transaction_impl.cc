@@ -772,31 +772,6 @@ absl::Status TransactionImpl::WriteChanges(const WriteOptions& options,
 
 }  // namespace
 
-// Defaults for the classes that users have derived before these calls existed.
-
-void Transaction::MultiGet(const ReadOptions&, std::span<const ColumnFamily>,
-                           std::span<const std::string_view>,
-                           std::span<PinnedValue>,
-                           std::span<absl::Status> statuses) {
-  std::fill(
-      statuses.begin(), statuses.end(),
-      absl::UnimplementedError("this transaction does not implement MultiGet"));
-}
-
-absl::Status Transaction::CommitAndFree(const WriteOptions& options) {
-  return Commit(options);
-}
-
-absl::Status Transaction::PopSavePoint() {
-  return absl::UnimplementedError(
-      "this transaction does not implement PopSavePoint");
-}
-
-absl::Status Transaction::SetSnapshot(const std::shared_ptr<const Snapshot>&) {
-  return absl::UnimplementedError(
-      "this transaction does not implement SetSnapshot");
-}
-
 std::unique_ptr<Transaction> NewTransaction(
     std::shared_ptr<DbCore> core, const TransactionOptions& options) noexcept {
   return std::unique_ptr<Transaction>(

@@ -148,7 +148,7 @@ class LISSOM_EXPORT Transaction {
                         std::span<const ColumnFamily> families,
                         std::span<const std::string_view> keys,
                         std::span<PinnedValue> values,
-                        std::span<absl::Status> statuses);
+                        std::span<absl::Status> statuses) = 0;
   void MultiGet(const ReadOptions& options,
                 std::span<const std::string_view> keys,
                 std::span<PinnedValue> values,
@@ -201,7 +201,7 @@ class LISSOM_EXPORT Transaction {
   virtual absl::Status RollbackToSavePoint() = 0;
   // Removes the last save point, and keeps the changes since then.
   // kInvalidArgument: there is no save point.
-  virtual absl::Status PopSavePoint();
+  virtual absl::Status PopSavePoint() = 0;
 
   // Gives a transaction with read_latest a snapshot to check conflicts against.
   // A key that the transaction guards from now on has a conflict if it was
@@ -211,7 +211,7 @@ class LISSOM_EXPORT Transaction {
   // kInvalidArgument: read_latest is false, or the snapshot is null or belongs
   // to another database.
   virtual absl::Status SetSnapshot(
-      const std::shared_ptr<const Snapshot>& snapshot);
+      const std::shared_ptr<const Snapshot>& snapshot) = 0;
 
   // Applies the changes like DB::Write, and ends the transaction. A failed
   // Commit also ends the transaction, except with read_latest, where the
@@ -224,7 +224,7 @@ class LISSOM_EXPORT Transaction {
   // the changes total 16 MiB or more, their memory is freed while they are
   // applied, as it always is without read_latest. If memory runs out at that
   // point, every later call except Rollback fails.
-  virtual absl::Status CommitAndFree(const WriteOptions& options);
+  virtual absl::Status CommitAndFree(const WriteOptions& options) = 0;
   // Discards the changes, releases the locks, and ends the transaction.
   virtual absl::Status Rollback() = 0;
 
