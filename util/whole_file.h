@@ -1,4 +1,4 @@
-// Reads and writes small files in one piece.
+// Reads and writes small files in one piece, and checks whether files exist.
 #ifndef LISSOM_UTIL_WHOLE_FILE_H_
 #define LISSOM_UTIL_WHOLE_FILE_H_
 
@@ -29,6 +29,19 @@ inline absl::Status WriteWholeFile(FileSystem& files, const std::string& path,
   LISSOM_RETURN_IF_ERROR(file->Append({&bytes, 1}, context));
   LISSOM_RETURN_IF_ERROR(file->Sync(context));
   return file->Close();
+}
+
+// Returns whether `path` names anything, such as a file or a directory.
+inline absl::StatusOr<bool> FileExists(FileSystem& files,
+                                       const std::string& path) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  return info.type != FileInfo::Type::kAbsent;
+}
+
+inline absl::Status RemoveIfExists(FileSystem& files, const std::string& path,
+                                   const IoContext& context = {}) {
+  LISSOM_ASSIGN_OR_RETURN(const bool exists, FileExists(files, path));
+  return exists ? files.RemoveFile(path, context) : absl::OkStatus();
 }
 
 }  // namespace lissom

@@ -7,16 +7,9 @@
 #include "db/filename.h"
 #include "util/guarded.h"
 #include "util/status_macros.h"
+#include "util/whole_file.h"
 
 namespace lissom {
-namespace {
-
-absl::StatusOr<bool> IsAbsentFile(FileSystem& files, const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
-  return info.type == FileInfo::Type::kAbsent;
-}
-
-}  // namespace
 
 absl::Status MarkAsIngested(FileSystem& files, const std::string& directory,
                             uint64_t number) {
@@ -33,9 +26,9 @@ absl::StatusOr<uint64_t> NewMarkedNumber(
   while (true) {
     const uint64_t number = new_number();
     LISSOM_ASSIGN_OR_RETURN(
-        const bool is_free,
-        IsAbsentFile(files, TableFileName(directory, number)));
-    if (!is_free) continue;
+        const bool is_taken,
+        FileExists(files, TableFileName(directory, number)));
+    if (is_taken) continue;
     absl::Status status =
         Guarded([&] { return MarkAsIngested(files, directory, number); });
     if (status.ok()) return number;
@@ -50,9 +43,8 @@ void UnmarkRemovedTables(FileSystem& files, const std::string& directory,
     std::vector<std::string> marks;
     for (const uint64_t number : numbers) {
       std::string mark = IngestMarkFileName(directory, number);
-      if (IsAbsentFile(files, mark).value_or(true)) continue;
-      if (IsAbsentFile(files, TableFileName(directory, number))
-              .value_or(false)) {
+      if (!FileExists(files, mark).value_or(false)) continue;
+      if (!FileExists(files, TableFileName(directory, number)).value_or(true)) {
         marks.push_back(std::move(mark));
       }
     }

@@ -89,11 +89,6 @@ std::string LostDirectory::Path() const {
   return absl::StrCat(Root(), "/", absl::Dec(number_, absl::kZeroPad6));
 }
 
-absl::StatusOr<bool> LostDirectory::Exists(const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files_.GetFileInfo(path));
-  return info.type != FileInfo::Type::kAbsent;
-}
-
 absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
   LISSOM_ASSIGN_OR_RETURN(const FileInfo root, files_.GetFileInfo(Root()));
   if (root.type != FileInfo::Type::kDirectory) return Last::kEnded;
@@ -104,7 +99,7 @@ absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
     if (!absl::SimpleAtoi(name, &number)) continue;
     number_ = std::max<uint64_t>(number_, number);
   }
-  LISSOM_ASSIGN_OR_RETURN(const bool has_new, Exists(NewPath()));
+  LISSOM_ASSIGN_OR_RETURN(const bool has_new, FileExists(files_, NewPath()));
   if (!has_new) return Last::kEnded;
   const std::string path = CurrentFileName(database_);
   LISSOM_ASSIGN_OR_RETURN(const FileInfo current, files_.GetFileInfo(path));
@@ -112,7 +107,8 @@ absl::StatusOr<LostDirectory::Last> LostDirectory::Inspect() {
     LISSOM_ASSIGN_OR_RETURN(const std::string body, ReadExactly(files_, path));
     if (body == kUnfinishedRepair) return Last::kUnfinished;
   }
-  LISSOM_ASSIGN_OR_RETURN(const bool has_report, Exists(Path() + "/REPORT"));
+  LISSOM_ASSIGN_OR_RETURN(const bool has_report,
+                          FileExists(files_, Path() + "/REPORT"));
   is_reusable_ = !has_report;
   return has_report ? Last::kUnreported : Last::kEnded;
 }
@@ -180,7 +176,7 @@ absl::Status LostDirectory::Commit(const ManifestState& state,
 
 absl::Status LostDirectory::ReplaceCurrent(std::string_view body) {
   const std::string temp = CurrentTempFileName(database_, 1);
-  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  LISSOM_RETURN_IF_ERROR(RemoveIfExists(files_, temp));
   absl::Status status = WriteWholeFile(files_, temp, body);
   if (status.ok()) {
     may_abandon_ = false;
@@ -191,16 +187,11 @@ absl::Status LostDirectory::ReplaceCurrent(std::string_view body) {
   return status;
 }
 
-absl::Status LostDirectory::RemoveIfThere(const std::string& path) {
-  LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(path));
-  return exists ? files_.RemoveFile(path, {}) : absl::OkStatus();
-}
-
 // A power cut during a rename from one directory to another may lose both
 // names. So the file keeps its old name.
 absl::Status LostDirectory::LinkIfThere(const std::string& from,
                                         const std::string& to) {
-  LISSOM_ASSIGN_OR_RETURN(const bool exists, Exists(from));
+  LISSOM_ASSIGN_OR_RETURN(const bool exists, FileExists(files_, from));
   if (!exists) return absl::OkStatus();
   absl::Status linked = files_.LinkFile(from, to, {});
   if (IsLinkImpossible(linked)) return Copy(from, to);
@@ -210,10 +201,10 @@ absl::Status LostDirectory::LinkIfThere(const std::string& from,
 // If the file cannot be read or has no space, a rename is all that is left.
 absl::Status LostDirectory::Copy(const std::string& from,
                                  const std::string& to) {
-  LISSOM_ASSIGN_OR_RETURN(const bool is_done, Exists(to));
+  LISSOM_ASSIGN_OR_RETURN(const bool is_done, FileExists(files_, to));
   if (is_done) return absl::OkStatus();
   const std::string temp = CurrentTempFileName(to.substr(0, to.rfind('/')), 1);
-  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  LISSOM_RETURN_IF_ERROR(RemoveIfExists(files_, temp));
   const auto copy = [&]() -> absl::Status {
     LISSOM_ASSIGN_OR_RETURN(const auto file, files_.OpenForRead(from, {}));
     LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
@@ -225,7 +216,7 @@ absl::Status LostDirectory::Copy(const std::string& from,
   if (copied.ok() &&
       files_.FreeBytes(database_).value_or(UINT64_MAX) > kSlackBytes)
     return files_.RenameFile(temp, to, {});
-  LISSOM_RETURN_IF_ERROR(RemoveIfThere(temp));
+  LISSOM_RETURN_IF_ERROR(RemoveIfExists(files_, temp));
   const ErrorDetail cause = DetailOf(copied).value_or(ErrorDetail{});
   if (!copied.ok() && cause.kind != ErrorKind::kNoSpace && cause.file != from)
     return copied;
@@ -247,7 +238,7 @@ absl::StatusOr<RepairReport> LostDirectory::Finish() {
   }
   LISSOM_RETURN_IF_ERROR(files_.SyncDirectory(Path()));
   for (const std::string& name : report.moved_files) {
-    LISSOM_RETURN_IF_ERROR(RemoveIfThere(home + name));
+    LISSOM_RETURN_IF_ERROR(RemoveIfExists(files_, home + name));
   }
   LISSOM_ASSIGN_OR_RETURN(const std::vector<std::string> names,
                           files_.ListDirectory(NewPath()));

@@ -64,9 +64,7 @@ class LostDirectory {
   std::string Root() const { return database_ + "/lost"; }
   std::string Path() const;
   std::string NewPath() const { return Path() + "/new"; }
-  absl::StatusOr<bool> Exists(const std::string& path);
   absl::Status ReplaceCurrent(std::string_view body);
-  absl::Status RemoveIfThere(const std::string& path);
   absl::Status LinkIfThere(const std::string& from, const std::string& to);
   absl::Status Copy(const std::string& from, const std::string& to);
   absl::Status RemoveNew();

@@ -377,15 +377,6 @@ absl::Status SwitchCurrent(FileSystem& file_system,
   return file_system.SyncDirectory(directory);
 }
 
-// Removes a file that a crash may have left under a name that is about to be
-// used. The number of that file was never durable, so nothing refers to it.
-absl::Status RemoveLeftover(FileSystem& file_system, const std::string& path,
-                            const IoContext& context) {
-  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, file_system.GetFileInfo(path));
-  if (info.type == FileInfo::Type::kAbsent) return absl::OkStatus();
-  return file_system.RemoveFile(path, context);
-}
-
 }  // namespace
 
 ManifestWriter::ManifestWriter(std::unique_ptr<LogWriter> log)
@@ -409,7 +400,9 @@ absl::StatusOr<std::unique_ptr<ManifestWriter>> ManifestWriter::Install(
   if (switched == nullptr) switched = &ignored;
   *switched = false;
   const std::string path = ManifestFileName(directory, number);
-  LISSOM_RETURN_IF_ERROR(RemoveLeftover(
+  // A crash may have left a file under the name that is about to be used. The
+  // number of that file was never durable, so nothing refers to it.
+  LISSOM_RETURN_IF_ERROR(RemoveIfExists(
       file_system, CurrentTempFileName(directory, number), kCurrentIo));
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<ManifestWriter> writer,
                           Create(file_system, directory, number, id));
@@ -682,7 +675,7 @@ absl::Status MarkUnfinishedCheckpoint(FileSystem& file_system,
     LISSOM_RETURN_IF_ERROR((*mark)->Close());
   }
   LISSOM_RETURN_IF_ERROR(
-      RemoveLeftover(file_system, CurrentFileName(directory), kCurrentIo));
+      RemoveIfExists(file_system, CurrentFileName(directory), kCurrentIo));
   return file_system.SyncDirectory(directory);
 }
 
