@@ -225,9 +225,7 @@ absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
 DbCore::Measured DbImpl::Measure(const Family* family, bool with_counters) {
   const Keyspace& keyspace =
       family == nullptr ? families_.default_keyspace() : family->keyspace();
-  return {with_counters ? reporter_.GetMetrics(family)
-                        : reporter_.GetGauges(family),
-          keyspace.version()};
+  return {reporter_.GetMetrics(family, with_counters), keyspace.version()};
 }
 
 std::string DbImpl::DatabaseId() {

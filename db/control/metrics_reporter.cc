@@ -36,13 +36,7 @@ void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
 
 }  // namespace
 
-Metrics MetricsReporter::GetMetrics(const Family* only) {
-  Metrics metrics = GetGauges(only);
-  deps_.metrics.ReadInto(&metrics);
-  return metrics;
-}
-
-Metrics MetricsReporter::GetGauges(const Family* only) {
+Metrics MetricsReporter::GetMetrics(const Family* only, bool with_counters) {
   Metrics metrics;
   std::vector<MeasuredTree> trees;
   {
@@ -88,6 +82,7 @@ Metrics MetricsReporter::GetGauges(const Family* only) {
   metrics.lock_bytes = usage.bytes;
   metrics.listener_events = deps_.events.queued();
   metrics.indexed_batch_bytes = batch_bytes_.load();
+  if (with_counters) deps_.metrics.ReadInto(&metrics);
   return metrics;
 }
 
@@ -107,7 +102,8 @@ void MetricsReporter::LogMetrics(bool closing) noexcept {
   Quietly([this] {
     deps_.options.info_log->Log(
         LogLevel::kInfo,
-        MetricsAsJson(GetMetrics(nullptr), deps_.options.clock->Now()));
+        MetricsAsJson(GetMetrics(nullptr, /*with_counters=*/true),
+                      deps_.options.clock->Now()));
   });
 }
 

@@ -29,11 +29,9 @@ class MetricsReporter {
         submitter_(submitter),
         batch_bytes_(batch_bytes) {}
 
-  // Null: of all families.
-  Metrics GetMetrics(const Family* only);
-  // The same without what the MetricsRecorder has, which takes most of the
-  // time.
-  Metrics GetGauges(const Family* only);
+  // If `only` is null, returns the metrics of all families. The counters are
+  // those of the MetricsRecorder, and reading them takes most of the time.
+  Metrics GetMetrics(const Family* only, bool with_counters);
   // Writes the metrics to the info log, unless that was done a short time ago
   // and the database is not `closing`.
   void LogMetrics(bool closing) noexcept;
