@@ -75,15 +75,4 @@ absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
   return versions.Apply(edit);
 }
 
-absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegisteredLog(
-    const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size,
-    uint64_t abandoned) {
-  LISSOM_ASSIGN_OR_RETURN(
-      std::unique_ptr<LogWriter> log,
-      CreateLog(source, versions, last_sequence, write_buffer_size, abandoned));
-  LISSOM_RETURN_IF_ERROR(RegisterLog(versions, *log, last_sequence));
-  return log;
-}
-
 }  // namespace lissom

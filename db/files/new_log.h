@@ -32,12 +32,6 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLogBeforeManifest(
 absl::Status RegisterLog(VersionSet& versions, const LogWriter& log,
                          SequenceNumber last_sequence);
 
-// Calls CreateLog and RegisterLog.
-absl::StatusOr<std::unique_ptr<LogWriter>> CreateRegisteredLog(
-    const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size,
-    uint64_t abandoned = 0);
-
 }  // namespace lissom
 
 #endif  // LISSOM_DB_FILES_NEW_LOG_H_

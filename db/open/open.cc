@@ -410,10 +410,10 @@ class Opener {
     if (session.log != nullptr) return session;
     // Beside a manifest with one edit, a log with a later number means damage.
     if (is_taken) LISSOM_RETURN_IF_ERROR(session.versions->Apply({}));
-    LISSOM_ASSIGN_OR_RETURN(
-        session.log,
-        CreateRegisteredLog(*source_, *session.versions, last,
-                            *options_.write_buffer_size, abandoned));
+    LISSOM_ASSIGN_OR_RETURN(session.log,
+                            CreateLog(*source_, *session.versions, last,
+                                      *options_.write_buffer_size, abandoned));
+    LISSOM_RETURN_IF_ERROR(RegisterLog(*session.versions, *session.log, last));
     return session;
   }
 

@@ -42,8 +42,9 @@ class Recorder final : public EventListener {
 class FileRemoverTest : public ::testing::Test {
  protected:
   FileRemoverTest() {
-    const auto log = CreateRegisteredLog(source_, *versions_, 0, 1000);
+    const auto log = CreateLog(source_, *versions_, 0, 1000);
     EXPECT_OK(log);
+    EXPECT_OK(RegisterLog(*versions_, **log, 0));
     logs_ = std::make_unique<LogSet>(LogSetDeps{.source = source_,
                                                 .versions = *versions_,
                                                 .write_buffer_size = 1000},

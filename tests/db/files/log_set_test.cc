@@ -28,9 +28,9 @@ constexpr size_t kBufferBytes = size_t{64} << 10;
 class LogSetTest : public ::testing::Test {
  protected:
   LogSetTest() {
-    const auto first =
-        CreateRegisteredLog(source_, *versions_, 0, kBufferBytes);
+    const auto first = CreateLog(source_, *versions_, 0, kBufferBytes);
     EXPECT_OK(first);
+    EXPECT_OK(RegisterLog(*versions_, **first, 0));
     first_ = (*first)->header().number;
     logs_ =
         std::make_unique<LogSet>(LogSetDeps{.source = source_,

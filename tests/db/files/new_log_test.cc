@@ -51,9 +51,9 @@ size_t CountLogs(FileSystem& disk) {
 
 TEST_F(NewLogTest, IsThereAfterAPowerCutIfTheManifestNamesIt) {
   const size_t before = disk_->operation_count();
-  const auto log =
-      CreateRegisteredLog(source_, *versions_, kLastSequence, kBufferBytes);
+  const auto log = CreateLog(source_, *versions_, kLastSequence, kBufferBytes);
   ASSERT_OK(log);
+  ASSERT_OK(RegisterLog(*versions_, **log, kLastSequence));
   CrashReplayer replayer(*disk_);
   for (size_t n = before; n <= disk_->operation_count(); ++n) {
     replayer.AdvanceTo(n);
@@ -86,11 +86,10 @@ TEST_F(NewLogTest, LeavesNoFileIfItCannotBeMadeDurable) {
 
 TEST_F(NewLogTest, StaysIfTheManifestMayNameIt) {
   files_->Arm({.op = FileOp::kSync, .kind = IoContext::Kind::kManifest});
-  EXPECT_EQ(
-      CreateRegisteredLog(source_, *versions_, kLastSequence, kBufferBytes)
-          .status()
-          .code(),
-      absl::StatusCode::kInternal);
+  const auto log = CreateLog(source_, *versions_, kLastSequence, kBufferBytes);
+  ASSERT_OK(log);
+  EXPECT_EQ(RegisterLog(*versions_, **log, kLastSequence).code(),
+            absl::StatusCode::kInternal);
   EXPECT_EQ(CountLogs(*disk_), 1u);
 }
 
