@@ -295,10 +295,6 @@ std::unique_ptr<Transaction> DB::BeginTransaction(
   return NewTransaction(impl_, options);
 }
 
-std::unique_ptr<Transaction> DB::BeginTransaction() {
-  return NewTransaction(impl_, {});
-}
-
 [[gnu::cold]] absl::Status DB::IngestExternalFiles(
     const IngestOptions& options, std::span<const std::string> paths) {
   return OnWritable(*impl_, [&](DbImpl& db) {

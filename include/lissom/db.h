@@ -277,8 +277,7 @@ class LISSOM_EXPORT DB final {
   // The result is null only if memory runs out. Other errors are returned by
   // later calls on the transaction.
   std::unique_ptr<Transaction> BeginTransaction(
-      const TransactionOptions& options);
-  std::unique_ptr<Transaction> BeginTransaction();
+      const TransactionOptions& options = {});
 
   // Atomically adds SSTables that were written with SstFileWriter. Their
   // entries are newer than all earlier writes. When this call returns OK, the
