@@ -311,12 +311,11 @@ absl::Status DiskReserve::TakeFailure() {
   return std::exchange(failure_, absl::OkStatus());
 }
 
-bool DiskReserve::Adopt() {
+void DiskReserve::Adopt() {
   // Usually there is no such file. If it stays, the next Open tries again.
   if (!allocates_) base().RemoveFile(path_, {}).IgnoreError();
   MutexLock lock(mu_);
   if (held() == 0) ReadSize().IgnoreError();  // There is nothing to adopt then.
-  return bytes() != 0;
 }
 
 uint64_t DiskReserve::MeasureFreeOrReserved() {

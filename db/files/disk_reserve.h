@@ -52,8 +52,8 @@ class DiskReserve final : public ForwardingFileSystem {
   void SetPolicy(Policy* policy);
 
   // Takes over the file of the last session, or removes it if nothing may be
-  // allocated. False: it holds no space.
-  bool Adopt();
+  // allocated.
+  void Adopt();
 
   uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
   uint64_t max_bytes() const {
