@@ -66,10 +66,8 @@ bool EndsAfter(const KeyOrder& order, const TableMetadata& table,
 }
 
 bool IsNewer(const TableMetadata& a, const TableMetadata& b) {
-  if (a.largest_sequence != b.largest_sequence) {
-    return a.largest_sequence > b.largest_sequence;
-  }
-  return a.number > b.number;
+  return std::pair(a.largest_sequence, a.number) >
+         std::pair(b.largest_sequence, b.number);
 }
 
 // If two tables of level 0 share keys, all entries of one must be newer than

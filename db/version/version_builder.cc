@@ -43,10 +43,8 @@ void SortLevel(size_t level, const KeyOrder& order, ptrdiff_t added,
     if (level > 0) {
       return order.Compare(a.smallest.view(), b.smallest.view()) < 0;
     }
-    if (a.largest_sequence != b.largest_sequence) {
-      return a.largest_sequence > b.largest_sequence;
-    }
-    return a.number > b.number;
+    return std::pair(a.largest_sequence, a.number) >
+           std::pair(b.largest_sequence, b.number);
   };
   std::sort(tables.end() - added, tables.end(), is_before);
   std::inplace_merge(tables.begin(), tables.end() - added, tables.end(),
