@@ -105,7 +105,6 @@ struct VersionSet::Rep {
   absl::Status StartManifest(const Step& step, uint64_t number, bool* switched)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Show(Step step) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
-  absl::Status Close() ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   void Latch(const absl::Status& cause) ABSL_EXCLUSIVE_LOCKS_REQUIRED(apply_mu);
   FamilyVersions CurrentTrees();
   FamilyVersions TreesNamedBy(const VersionEdit& edit);
@@ -571,26 +570,22 @@ absl::Status VersionSet::Close(bool last_edit_matters) {
   Rep& rep = *rep_;
   MutexLock lock(rep.apply_mu);
   if (rep.latched.ok() && !rep.closed) {
-    const absl::Status status = Guarded([&] {
+    const absl::Status status = Guarded([&]() -> absl::Status {
       rep.apply_mu.AssertHeld();
-      return last_edit_matters || rep.last_edit_had_time
-                 ? rep.Close()
-                 : rep.manifest->Close();
+      if (last_edit_matters || rep.last_edit_had_time) {
+        // Write one more edit. Its sync mark covers the last real edit. So from
+        // now on, damage in that edit can be distinguished from a torn tail.
+        LISSOM_ASSIGN_OR_RETURN(const std::string record,
+                                EncodeChecked(rep.Complete(VersionEdit())));
+        LISSOM_RETURN_IF_ERROR(rep.manifest->Append(record));
+      }
+      return rep.manifest->Close();
     });
     if (!status.ok()) rep.Latch(status);
   }
   rep.closed = true;
   rep.manifest.reset();
   return rep.latched;
-}
-
-absl::Status VersionSet::Rep::Close() {
-  // Write one more edit. Its sync mark covers the last real edit. So from now
-  // on, damage in that edit can be distinguished from a torn tail.
-  LISSOM_ASSIGN_OR_RETURN(const std::string record,
-                          EncodeChecked(Complete(VersionEdit())));
-  LISSOM_RETURN_IF_ERROR(manifest->Append(record));
-  return manifest->Close();
 }
 
 // --- Queries ----------------------------------------------------------------
