@@ -239,23 +239,20 @@ class Replay {
           absl::StrCat("a record has sequence number ", record.ordinal,
                        " instead of ", expected));
     }
-    if (record.skipped > kMaxSequence - result_.last_applied) {
+    const absl::StatusOr<BatchReader> batch = BatchReader::Open(record.payload);
+    const uint64_t sequences =
+        record.skipped + (batch.ok() ? batch->count() : 0);
+    if (sequences > kMaxSequence - result_.last_applied) {
       return CorruptionError(PathOf(number), offset,
                              "a record's sequence numbers are too large");
     }
-    result_.last_applied += record.skipped;
-    absl::StatusOr<BatchReader> batch = BatchReader::Open(record.payload);
     absl::Status status = batch.status();
-    if (status.ok() && batch->count() > kMaxSequence - result_.last_applied) {
-      return CorruptionError(PathOf(number), offset,
-                             "a record's sequence numbers are too large");
-    }
     if (status.ok()) status = apply_(record.payload, record.ordinal);
     if (absl::IsInvalidArgument(status)) {
       return CorruptionError(PathOf(number), offset, ToStd(status.message()));
     }
     LISSOM_RETURN_IF_ERROR(status);
-    result_.last_applied += batch->count();
+    result_.last_applied += sequences;
     result_.confirmed_ingestion = last_marker_;
     if (IsIngestMarker(record.payload)) last_marker_ = record.ordinal;
     return absl::OkStatus();
