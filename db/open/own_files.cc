@@ -114,12 +114,13 @@ std::set<std::pair<FileType, uint64_t>> NamedBy(const ManifestState& state) {
 }
 
 bool IsNeeded(const ParsedFileName& file, const ManifestState& manifest,
-              const std::set<uint64_t>& data_files) {
+              const std::set<std::pair<FileType, uint64_t>>& named) {
   switch (file.type) {
     case FileType::kTable:
     case FileType::kBlob:
     case FileType::kIngestMark:
-      return data_files.contains(file.number);
+      return named.contains({FileType::kTable, file.number}) ||
+             named.contains({FileType::kBlob, file.number});
     case FileType::kWal:
       return file.number >= manifest.min_log_number;
     case FileType::kManifest:
@@ -191,13 +192,8 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                                         const std::vector<std::string>& names,
                                         const ManifestState& known,
                                         bool is_whole, bool has_marks) {
-  auto named = NamedBy(known);
-  std::set<uint64_t> data_files;
-  for (const auto& [type, number] : named) {
-    if (type == FileType::kTable || type == FileType::kBlob) {
-      data_files.insert(number);
-    }
-  }
+  const auto named = NamedBy(known);
+  auto not_found = named;
   FoundFiles found;
   uint64_t& next = found.next_number = known.next_file_number;
   // A manifest is replaced long before it has given out so many numbers. So
@@ -219,11 +215,11 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
       continue;
     }
     FoundFile& file = all.emplace_back(FoundFile{*parsed, name});
-    file.is_needed = IsNeeded(file, known, data_files);
+    file.is_needed = IsNeeded(file, known, named);
     if (!MayBeOfUser(file.type)) continue;
     if (!IsFileNumber(file.number)) {
       file.evidence = FileEvidence::kForeign;
-    } else if (named.erase({file.type, file.number}) == 0 &&
+    } else if (not_found.erase({file.type, file.number}) == 0 &&
                !(file.type == FileType::kTable &&
                  marked.contains(file.number))) {
       LISSOM_RETURN_IF_ERROR(ExamineFile(files,
@@ -240,7 +236,7 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
       next = std::max(next, file.number + 1);
     }
   }
-  found.has_all_named = named.empty();
+  found.has_all_named = not_found.empty();
   std::sort(all.begin(), all.end(), [](const FoundFile& a, const FoundFile& b) {
     return std::tie(a.number, a.name) < std::tie(b.number, b.name);
   });
