@@ -99,7 +99,6 @@ DbDeps DbImpl::SharedDeps() {
           .path = parts_.path,
           .lock = parts_.lock,
           .source = *parts_.source,
-          .executor = *parts_.options.executor,
           .pool = parts_.pool,
           .versions = *parts_.versions,
           .memory = memtable_memory_,

@@ -85,8 +85,7 @@ struct DbDeps {
   const std::string& path;
   std::unique_ptr<FileLock>& lock;  // Of the directory. Close releases it.
   const TableSource& source;        // Of the default family.
-  Executor& executor;
-  PoolExecutor* pool;  // `executor` if that is the default one, or null.
+  PoolExecutor* pool;  // The executor if that is the default one, or null.
   VersionSet& versions;
   MemtableMemory& memory;
   MetricsRecorder& metrics;

@@ -103,7 +103,6 @@ DbDeps DbParts::SharedDeps() {
           .path = opened.path,
           .lock = opened.lock,
           .source = *opened.source,
-          .executor = *executor,
           .pool = nullptr,
           .versions = versions,
           .memory = *writes->memtable()->memory(),
