@@ -313,9 +313,7 @@ absl::Status DbImpl::RecordEmptyLogs() {
   if (!state_.BeginFileWork()) return ClosedError();
   const absl::Cleanup end = [this] { state_.EndFileWork(); };
   const DbState::Editing editing(state_, StallCause::kManifest);
-  absl::Status status = parts_.versions->RecordEmptyLogs();
-  if (!status.ok()) writes_->Latch(status);
-  return status;
+  return deps_.LatchIfFailed(parts_.versions->RecordEmptyLogs());
 }
 
 absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,

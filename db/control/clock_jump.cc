@@ -17,10 +17,8 @@ absl::Status BeginAndSaveEra(const DbDeps& deps) {
   deps.snapshots.eras().BeginEra(last);
   VersionEdit edit;  // The VersionSet adds the jump.
   edit.needs_proof = true;
-  absl::Status status = Guarded([&] { return deps.output.Apply(edit); });
   // No write may rely on the era until a manifest has it.
-  if (!status.ok()) deps.writes.Latch(status);
-  return status;
+  return deps.LatchIfFailed(Guarded([&] { return deps.output.Apply(edit); }));
 }
 
 }  // namespace

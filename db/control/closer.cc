@@ -128,12 +128,10 @@ absl::Status Closer::FlushClosedLogs() {
 // Makes all changes durable, and records in the manifest how the logs end.
 absl::Status Closer::CloseLogs() {
   VersionEdit edit;
-  const absl::Status status = deps_.writes.RunIfWritable([&] {
-    if (absl::Status flushed = Guarded([this] { return FlushUnlogged(); });
-        !flushed.ok()) {
-      deps_.writes.Latch(flushed);  // Later writes must not succeed.
-      return flushed;
-    }
+  const absl::Status status = deps_.writes.RunIfWritable([&]() -> absl::Status {
+    // If this fails, later writes must not succeed.
+    LISSOM_RETURN_IF_ERROR(
+        deps_.LatchIfFailed(Guarded([this] { return FlushUnlogged(); })));
     flushes_ = ShouldFlush();
     // A feed must find every flushed sequence in the logs that are kept.
     if (flushes_ && deps_.options.keep_wal_bytes != 0) {

@@ -154,13 +154,9 @@ absl::Status FamilyManager::InstallFamilies(VersionEdit& edit,
     deps_.writes.TakeSequence();
   deps_.versions.RaiseLastSequence(deps_.writes.last_sequence());
   LISSOM_SYNC_POINT("FamilyManager:BeforeFamilies");
-  absl::Status applied =
-      deps_.owner.UseManifest({}, [&] { return deps_.output.Apply(edit); });
-  if (!applied.ok()) {
-    // The edit may be in the manifest, completely or in part.
-    deps_.writes.Latch(applied);
-    return applied;
-  }
+  // After a failure, the edit may be in the manifest, completely or in part.
+  LISSOM_RETURN_IF_ERROR(deps_.LatchIfFailed(
+      deps_.owner.UseManifest({}, [&] { return deps_.output.Apply(edit); })));
   {
     MutexLock lock(deps_.mu);
     deps_.families.Apply(std::move(change));

@@ -159,9 +159,7 @@ absl::Status MemtableSealer::SealMemtables(const Keyspaces& sealing, bool more,
     return TrySealMemtables(sealing, more, wait_limit);
   } catch (...) {
     // The WAL and the memtables may not match any more, so no write may follow.
-    absl::Status status = StatusOfException();
-    deps_.writes.Latch(status);
-    return status;
+    return deps_.LatchIfFailed(StatusOfException());
   }
 }
 
@@ -238,9 +236,8 @@ absl::Status MemtableSealer::TrySealMemtables(Keyspaces sealing, bool more,
   }
   // Ended logs usually stay open until their flush, so that no write waits for
   // their sync. Now they could use up the descriptors that the flush needs.
-  absl::Status closed = deps_.writes.SyncEndedLogs(deps_.writes.log_number());
-  if (!closed.ok()) deps_.writes.Latch(closed);
-  return closed;
+  return deps_.LatchIfFailed(
+      deps_.writes.SyncEndedLogs(deps_.writes.log_number()));
 }
 
 void MemtableSealer::Switch(const Keyspaces& sealing, bool more,

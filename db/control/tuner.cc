@@ -269,10 +269,8 @@ absl::Status Tuner::RecordSettings() {
   }
   if (edit.families.empty()) return absl::OkStatus();
   LISSOM_RETURN_IF_ERROR(deps_.writes.latched());
-  if (absl::Status status = deps_.output.Apply(edit); !status.ok()) {
-    deps_.writes.Latch(status);  // The manifest may have a part of the edit.
-    return status;
-  }
+  // After a failure, the manifest may have a part of the edit.
+  LISSOM_RETURN_IF_ERROR(deps_.LatchIfFailed(deps_.output.Apply(edit)));
   MutexLock lock(deps_.mu);
   for (const VersionEdit::Family& family : edit.families) {
     if (unrecorded_.at(family.id) == family) unrecorded_.erase(family.id);

@@ -108,6 +108,12 @@ struct DbDeps {
   CompactionManager& compactions;
   FlushManager& flushes;
   MemtableSealer& sealer;
+
+  // Returns `status`. If it is an error, all later writes are rejected.
+  absl::Status LatchIfFailed(absl::Status status) const {
+    if (!status.ok()) writes.Latch(status);
+    return status;
+  }
 };
 
 }  // namespace lissom

@@ -583,8 +583,7 @@ class Ingestion {
       return absl::OkStatus();
     });
     // Only Resume or Open can settle a step that has failed in the middle.
-    if (!status.ok()) deps_.writes.Latch(status);
-    LISSOM_RETURN_IF_ERROR(status);
+    LISSOM_RETURN_IF_ERROR(deps_.LatchIfFailed(status));
     LISSOM_SYNC_POINT("Ingester:BeforeVisible");
     deps_.writes.PublishSequence();
     is_visible_ = true;

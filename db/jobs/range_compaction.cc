@@ -220,8 +220,7 @@ struct RangeCompaction {
       const absl::Cleanup end = [this] { deps_.state.EndFileWork(); };
       status = deps_.versions.ForgetRemovedKeys();
     }
-    if (!status.ok()) deps_.writes.Latch(status);
-    return status;
+    return deps_.LatchIfFailed(status);
   }
 
   // A flush or a compaction holds all tables that the family had when it began.
