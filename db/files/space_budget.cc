@@ -126,10 +126,6 @@ SpaceBudget BudgetOf(const SpaceSizes& sizes) {
 
 uint64_t SurplusOf(uint64_t reserve) { return kSurplus.Of(reserve); }
 
-uint64_t GuaranteedDeletes(uint64_t table_bytes) {
-  return kAllowance.Of(kDeletes.Of(table_bytes));
-}
-
 SpaceFit FitOf(const SpaceSizes& sizes, const SpaceDemand& demand) {
   const SpaceBudget budget = BudgetOf(sizes);
   const uint64_t log_step = kLogStep.Of(sizes.write_buffer);

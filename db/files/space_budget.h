@@ -78,10 +78,6 @@ SpaceBudget BudgetOf(const SpaceSizes& sizes);
 // How much more than it needs a reserve takes, so that it seldom has to grow.
 uint64_t SurplusOf(uint64_t reserve);
 
-// The promise to users: deletes of so many bytes in the log are accepted after
-// another program has filled the disk.
-uint64_t GuaranteedDeletes(uint64_t table_bytes);
-
 // Returns the bytes that a write takes in the log and in the reserve together.
 constexpr uint64_t BytesToWrite(uint64_t bytes) {
   return bytes + BytesToFlush(bytes);

@@ -14,6 +14,7 @@
 #include "db/files/space_budget.h"
 #include "gmock/gmock.h"
 #include "tests/engine/bounded_disk.h"
+#include "tests/support/guaranteed_deletes.h"
 
 namespace lissom::bounded_disk {
 namespace {

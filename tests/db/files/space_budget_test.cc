@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "gtest/gtest.h"
+#include "tests/support/guaranteed_deletes.h"
 #include "tests/support/test_env.h"
 #include "util/excess.h"
 #include "util/random.h"
