@@ -90,18 +90,6 @@ absl::Status ExamineFile(FileSystem& files, const std::string& path,
   return absl::OkStatus();
 }
 
-// Returns the numbers of the tables that have the mark of an ingestion.
-std::set<uint64_t> MarkedAmong(const std::vector<std::string>& names) {
-  std::set<uint64_t> marked;
-  for (const std::string& name : names) {
-    const std::optional<ParsedFileName> file = ParseFileName(name);
-    if (file.has_value() && file->type == FileType::kIngestMark) {
-      marked.insert(file->number);
-    }
-  }
-  return marked;
-}
-
 std::set<std::pair<FileType, uint64_t>> NamedBy(const ManifestState& state) {
   std::set<std::pair<FileType, uint64_t>> named;
   named.emplace(FileType::kManifest, state.manifest_number);
@@ -206,7 +194,7 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
                 std::max(
                     next,
                     ReadCurrent(files, directory).value_or(kMaxFileNumber));
-  const std::set<uint64_t> marked = MarkedAmong(names);
+  const std::set<std::string_view> present(names.begin(), names.end());
   std::vector<FoundFile> all;
   for (const std::string& name : names) {
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
@@ -221,7 +209,8 @@ absl::StatusOr<FoundFiles> SortOutFiles(FileSystem& files,
       file.evidence = FileEvidence::kForeign;
     } else if (not_found.erase({file.type, file.number}) == 0 &&
                !(file.type == FileType::kTable &&
-                 marked.contains(file.number))) {
+                 present.contains(
+                     IngestMarkFileName("", file.number).substr(1)))) {
       LISSOM_RETURN_IF_ERROR(ExamineFile(files,
                                          absl::StrCat(directory, "/", name),
                                          file.number >= copies_from, file));
