@@ -49,9 +49,7 @@ void FileRemover::RemoveLogs() {
   const uint64_t needed = deps_.versions.min_log_number();
   if (deps_.logs.kept().is_on()) {
     deps_.logs.KeepBelow(needed);
-    TrimKeptLogs(deps_.space_for_logs == nullptr
-                     ? UINT64_MAX
-                     : deps_.space_for_logs(deps_.logs.kept().bytes()));
+    TrimKeptLogs(deps_.space_for_logs(deps_.logs.kept().bytes()));
   } else {
     for (const uint64_t number : deps_.logs.TakeBelow(needed)) {
       RemoveUnneeded(WalFileName, number);

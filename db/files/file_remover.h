@@ -48,8 +48,8 @@ struct FileRemoverDeps {  // Everything that removing files may touch.
   // attempt.
   std::function<void(const absl::Status&)> on_error;
   // Returns how many bytes the kept logs may have; the argument is what they
-  // have now. Null: any number.
-  std::function<uint64_t(uint64_t)> space_for_logs = nullptr;
+  // have now.
+  std::function<uint64_t(uint64_t)> space_for_logs;
   // While it is held, logs stay in `logs`, where feeds find them. May be null.
   const FileHold* hold = nullptr;
 };

@@ -56,10 +56,12 @@ class FileRemoverTest : public ::testing::Test {
                         .logs = *logs_,
                         .events = events_,
                         .log = info_log_,
-                        .on_error = [this](const absl::Status& error) {
-                          if (has_no_memory_) throw std::bad_alloc();
-                          errors_.push_back(error);
-                        }});
+                        .on_error =
+                            [this](const absl::Status& error) {
+                              if (has_no_memory_) throw std::bad_alloc();
+                              errors_.push_back(error);
+                            },
+                        .space_for_logs = [](uint64_t) { return UINT64_MAX; }});
   }
   ~FileRemoverTest() override { events_.Close(); }
 
