@@ -44,11 +44,6 @@ absl::Status Advance(absl::string_view what,
   return absl::OkStatus();
 }
 
-std::string ManifestName(uint64_t number) {
-  // Use ManifestFileName, and remove the slash after the empty directory.
-  return ManifestFileName("", number).substr(1);
-}
-
 // Returns the element with this id; null: there is none. Cost: a binary search,
 // because callers ask for each family.
 template <typename T>
@@ -433,7 +428,8 @@ absl::Status ManifestWriter::Append(std::string_view edit) {
 // --- CURRENT ----------------------------------------------------------------
 
 std::string FormatCurrent(uint64_t manifest_number) {
-  const std::string name = ManifestName(manifest_number);
+  // Use ManifestFileName, and remove the slash after the empty directory.
+  const std::string name = ManifestFileName("", manifest_number).substr(1);
   return absl::StrCat(ToAbsl(kCurrentPrefix), name, " ",
                       absl::Hex(Hash64(name), absl::kZeroPad16), "\n");
 }
