@@ -205,6 +205,8 @@ class CompactionManager::Run {
   absl::Status RunSteps() {
     Keyspace& keyspace = family_->keyspace();
     CompactionPlan rest = *plan_;
+    const absl::Duration start = deps_.metrics.Now();
+    const uint64_t all_bytes = rest.input_bytes();
     while (true) {
       if (!rest.is_only_an_edit() && ShouldPause()) Pause();
       LISSOM_ASSIGN_OR_RETURN(std::optional<std::string> end, RunStep(rest));
@@ -215,12 +217,33 @@ class CompactionManager::Run {
         return absl::CancelledError("the job was cancelled");
       DropStep(rest, *std::move(end), keyspace.version());
       if (rest.inputs.empty()) return absl::OkStatus();
+      if (rest.start_level == 0) PaceWrites(start, all_bytes, rest);
       plan_->version = rest.version;
       plan_->shortcuts.clear();
       ForgetFiles(keyspace.order(), plan_->inputs);
       ForgetFiles(keyspace.order(), plan_->overlapping);
       deps_.cleaner.DeleteObsoleteFiles();  // The next step needs their space.
     }
+  }
+
+  // Earlier compactions of level 0 may have been much faster than this one.
+  // Writes would then use up the room in level 0 long before it ends, and crawl
+  // for the rest of the time.
+  void PaceWrites(absl::Duration start, uint64_t all_bytes,
+                  const CompactionPlan& rest) {
+    const uint64_t done = Excess(all_bytes, rest.input_bytes());
+    const absl::Duration now = deps_.metrics.Now();
+    // A small part says too little, and the time is infinite if the clock
+    // fails.
+    if (done <= all_bytes / 16 ||
+        std::max(start, now) == absl::InfiniteDuration()) {
+      return;
+    }
+    const double times =
+        static_cast<double>(all_bytes) / static_cast<double>(done);
+    MutexLock lock(deps_.mu);
+    family_->keyspace().throttle().level0.ExpectRemovalAt(
+        start + (now - start) * times);
   }
 
   // Returns CompactionResult::end.

@@ -54,6 +54,7 @@ void DebtTimer::Note(absl::Duration now, uint64_t debt, bool is_due) {
     since_ = now;
     next_removal_ = std::clamp<uint64_t>(debt, 1, max_removal_);
   }
+  if (was_removed || !(is_due && is_due_)) foreseen_ = absl::ZeroDuration();
   debt_ = debt;
   is_due_ = is_due;
 }
@@ -62,7 +63,8 @@ absl::Duration DebtTimer::Horizon(absl::Duration now) const {
   const absl::Duration expected =
       removed_ > 0 ? time_ * (static_cast<double>(next_removal_) / removed_)
                    : absl::ZeroDuration();
-  const absl::Duration usual = std::max(expected, absl::Milliseconds(30));
+  const absl::Duration usual =
+      std::max({expected, foreseen_, absl::Milliseconds(30)});
   const absl::Duration spent =
       is_due_ ? std::max(now - since_, absl::ZeroDuration())
               : absl::ZeroDuration();

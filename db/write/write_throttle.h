@@ -54,10 +54,13 @@ class DebtTimer {
   // The debt is `debt` at the time `now`. `is_due`: a job is removing it, or
   // should be. Time without such work does not count.
   void Note(absl::Duration now, uint64_t debt, bool is_due);
+  // The progress of the running job shows that it will end at about this time.
+  void ExpectRemovalAt(absl::Duration time) { foreseen_ = time - since_; }
   // Returns the time for which the room that is left for writes must last.
-  // That is what the running job still needs at that rate, and half of its
-  // whole time as a margin. If no job is due, it is as if one began now. If a
-  // removal is late, the result grows, so the room never runs out.
+  // That is what the running job still needs at that rate, or by its own
+  // progress if that is slower, and half of its whole time as a margin. If no
+  // job is due, it is as if one began now. If a removal is late, the result
+  // grows, so the room never runs out.
   absl::Duration Horizon(absl::Duration now) const;
   bool is_due() const { return is_due_; }
 
@@ -67,6 +70,7 @@ class DebtTimer {
   bool is_due_ = false;
   absl::Duration since_;       // The last removal, or when the work became due.
   uint64_t next_removal_ = 0;  // What the job since then should remove.
+  absl::Duration foreseen_;    // How long it takes, by ExpectRemovalAt.
   // The recent rate is removed_ / time_. Each removal halves the older ones.
   double removed_ = 0;
   absl::Duration time_;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
 #include "tests/db/control/controlled.h"
 #include "tests/support/expect_ok.h"
@@ -144,6 +145,38 @@ TEST_F(SlowdownTest, Level0DelaysAndStopsOnlyItsOwnColumnFamily) {
   }
   EXPECT_OK(Put(1, &loaded));
   EXPECT_LT(db.TablesInLevel0(&loaded), 12u);
+}
+
+Options WithSmallTables() {
+  Options options = Roomy();
+  options.target_file_size_base = 1024 * kKiB;
+  options.compression = {Compression::None()};
+  return options;
+}
+
+// The compaction has three steps, and the first one takes ten seconds.
+TEST(SlowdownInSteps, TheRoomLastsUntilASlowCompactionShouldEnd) {
+  DbParts db(WithSmallTables());
+  for (int table = 0; table < 12; ++table) {
+    for (int key = 0; key < 80; ++key) {
+      ASSERT_OK(db.Put(absl::StrCat(100 + key, "/", table),
+                       std::string(10 * kKiB, 'v')));
+    }
+    db.FlushTable("a");
+  }
+  std::vector<absl::Duration> horizons;
+  SyncPoints::Set("CompactionManager:BeforeCompactionInstall", [&] {
+    if (horizons.empty()) db.clock->Advance(absl::Seconds(10));
+    const absl::Duration now = db.clock->Monotonic();
+    MutexLock lock(db.state.mu());
+    horizons.push_back(db.KeyspaceOf().throttle().level0.Horizon(now));
+  });
+  db.RunTasks();
+  SyncPoints::ClearAll();
+  ASSERT_GE(horizons.size(), 3u);
+  EXPECT_LT(horizons[0], absl::Seconds(6));
+  EXPECT_GT(horizons[1], absl::Seconds(20));
+  EXPECT_LT(horizons[1], absl::Seconds(30));
 }
 
 TEST_F(SlowdownTest, FullMemtablesStopOnlyTheirOwnColumnFamily) {

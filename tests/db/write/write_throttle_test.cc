@@ -112,6 +112,19 @@ TEST(DebtTimer, CountsOnlyTheTimeInWhichWorkIsDue) {
       << "it is late";
 }
 
+TEST(DebtTimer, BelievesTheProgressOfAJobThatIsSlowerThanEarlierOnes) {
+  DebtTimer timer;
+  timer.Note(absl::Seconds(100), 4, /*is_due=*/true);
+  timer.Note(absl::Seconds(102), 0, /*is_due=*/false);
+  timer.Note(absl::Seconds(200), 4, /*is_due=*/true);
+  timer.ExpectRemovalAt(absl::Seconds(201));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(201)), absl::Seconds(2));
+  timer.ExpectRemovalAt(absl::Seconds(220));
+  EXPECT_EQ(timer.Horizon(absl::Seconds(201)), absl::Seconds(29));
+  timer.Note(absl::Seconds(202), 4, /*is_due=*/false);  // It has failed.
+  EXPECT_EQ(timer.Horizon(absl::Seconds(202)), absl::Seconds(3));
+}
+
 // A model of level 0 under a writer that is twice as fast as compactions. It is
 // slowed down from 20 tables, and would stop at 36. Each compaction takes all
 // tables.
