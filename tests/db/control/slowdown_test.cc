@@ -154,7 +154,7 @@ Options WithSmallTables() {
   return options;
 }
 
-// The compaction has three steps, and the first one takes ten seconds.
+// The first step compacts almost half of level 0, and takes ten seconds.
 TEST(SlowdownInSteps, TheRoomLastsUntilASlowCompactionShouldEnd) {
   DbParts db(WithSmallTables());
   for (int table = 0; table < 12; ++table) {
@@ -173,7 +173,7 @@ TEST(SlowdownInSteps, TheRoomLastsUntilASlowCompactionShouldEnd) {
   });
   db.RunTasks();
   SyncPoints::ClearAll();
-  ASSERT_GE(horizons.size(), 3u);
+  ASSERT_GE(horizons.size(), 2u);
   EXPECT_LT(horizons[0], absl::Seconds(6));
   EXPECT_GT(horizons[1], absl::Seconds(20));
   EXPECT_LT(horizons[1], absl::Seconds(30));

@@ -6,11 +6,12 @@
 #include <csignal>
 #include <cstdint>
 #include <fstream>
-#include <iterator>
 #include <memory>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <thread>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
@@ -31,14 +32,16 @@ constexpr int kWrites = 1500;         // They fill several windows.
 constexpr uint64_t kSpace = 4 << 20;  // It is enough for them.
 
 std::string Contents(const std::string& path) {
-  std::ifstream in(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(in), {}};
+  std::ostringstream bytes;
+  bytes << std::ifstream(path, std::ios::binary).rdbuf();
+  return std::move(bytes).str();
 }
 
 // Mostly small, of every length; a few are too large for the mapping.
 std::string Value(int i) {
   std::string value = absl::StrCat(i);
-  value.resize(i % 700 == 200 ? 70'000 : i % 300 * 7, static_cast<char>(i | 1));
+  value.resize(i % 700 == 200 ? 70'000 : 1 + i % 300 * 7,
+               static_cast<char>(i | 1));
   return value;
 }
 

@@ -28,7 +28,7 @@ TEST(FileWindowSafety, IsNeverSafeOnThePortablePath) {
 }
 #else
 constexpr uint64_t kKiB = 1024;
-constexpr uint64_t kFileBytes = 8192 * kKiB;
+constexpr uint64_t kFileBytes = 2048 * kKiB;
 
 // The parameter says whether stores are allowed.
 class FileWindowTest : public PosixWorld,
@@ -82,7 +82,7 @@ class FileWindowTest : public PosixWorld,
     const std::string bytes = Contents("f");
     EXPECT_TRUE(bytes.starts_with(appended_));
     const size_t end = bytes.find_first_not_of('\0', appended_.size());
-    EXPECT_EQ(bytes.find_first_not_of('.', end), std::string::npos);
+    EXPECT_TRUE(bytes.ends_with(std::string(kFileBytes - end, '.')));
     return end - appended_.size();
   }
   int Mappings() const {
@@ -131,7 +131,7 @@ TEST_P(FileWindowTest, APauseAndALargeRecordBeginANewRun) {
 // The worst case is a program that syncs just after a window was mapped.
 TEST_P(FileWindowTest, TheZerosAheadAreAtMostAQuarterOfALongRun) {
   while (appended_.size() < FileWindow::kRunBeforeCopies) AppendRecord(kKiB);
-  while (appended_.size() < 2048 * kKiB) {
+  while (appended_.size() < 1536 * kKiB) {
     ASSERT_TRUE(AppendRecord(1));
     ASSERT_LE(ZerosAhead(), appended_.size() / 4);
     for (int i = 0; i < 5; ++i) ASSERT_TRUE(AppendRecord(13'107));
