@@ -97,7 +97,8 @@ class MappedLogCrash : public ::testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get()) || !KernelCopier().Open()) {
+    if (!FileWindow::IsSafeFor(directory.get()) ||
+        (!GetParam() && !KernelCopier().Open())) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     LogsByName().clear();

@@ -63,7 +63,8 @@ class MappedLog : public testing::TestWithParam<bool> {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get()) || !KernelCopier().Open()) {
+    if (!FileWindow::IsSafeFor(directory.get()) ||
+        (!GetParam() && !KernelCopier().Open())) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     options_.create_if_missing = true;

@@ -39,7 +39,8 @@ class FileWindowTest : public PosixWorld,
     // The dots show which bytes a window has touched.
     Write("f", std::string(kFileBytes, '.'));
     Reopen(O_RDWR);
-    if (!FileWindow::IsSafeFor(file_.get()) || !KernelCopier().Open()) {
+    if (!FileWindow::IsSafeFor(file_.get()) ||
+        (!GetParam() && !KernelCopier().Open())) {
       GTEST_SKIP() << "files in " << directory_ << " are not mapped";
     }
   }
