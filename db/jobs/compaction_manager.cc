@@ -129,7 +129,8 @@ bool CompactionManager::IsDue() {
 
 bool CompactionManager::IsPending() {
   bool is_pending = job_.scheduled();
-  if (is_pending && deps_.pool != nullptr)
+  // A task that has begun may not have picked its plan yet.
+  if (is_pending ? deps_.pool != nullptr : job_.running() > 0)
     QuietlyLocked([&]() LISSOM_DB_LOCKED { is_pending = IsDue(); });
   return is_pending;
 }

@@ -106,8 +106,9 @@ class CompactionManager {
   // The last error of a compaction that no later success has removed.
   absl::Status LastError() LISSOM_DB_LOCKED;
   BackgroundJob& job() { return job_; }
-  // Is a task queued that is worth waiting for? In the default pool, one whose
-  // work is gone may stay behind the compactions of other databases for long.
+  // Will a compaction begin that does not count as running yet? In the default
+  // pool, a task whose work is gone may stay behind the compactions of other
+  // databases for long. It does not count.
   bool IsPending() LISSOM_DB_LOCKED;
 
   // TryPoke at the end of another task. If the executor refuses a task, the

@@ -542,6 +542,9 @@ class CompactionManager::Run {
   absl::Duration next_pause_ = -absl::InfiniteDuration();  // Not before.
 };
 
-bool CompactionManager::RunJob() { return Run(*this, nullptr).NextPlan(); }
+bool CompactionManager::RunJob() {
+  LISSOM_SYNC_POINT("CompactionManager:BeforePick");
+  return Run(*this, nullptr).NextPlan();
+}
 
 }  // namespace lissom
