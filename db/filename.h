@@ -1,6 +1,6 @@
 // The names of the files in the directory of a database:
 //
-//   000012.sst          a table
+//   000012.sst          a table, or an automatic blob file
 //   INGESTED-000012     is empty, and says that this table was ingested
 //   000013.blob         a blob file: values that tables refer to
 //   000007.log          a WAL

@@ -10,6 +10,10 @@
 // tables usually refer to all of them. The shorter the disk space is, the fewer
 // dead bytes are needed.
 //
+// The user has not agreed to spend space on automatic files, so a family with
+// these may have only 15% dead bytes. And once scans have paid for it, all of
+// them are emptied into the tables (db/data_files/separation.h).
+//
 // No state is kept between the plans: a file from which values have moved is
 // deader than before, so it is chosen again. Repeated plans come to an end,
 // because each one moves a value into a file without dead bytes, or takes a
@@ -33,6 +37,7 @@ uint64_t LiveBytes(const Version& version) {
 
 // Returns the dead bytes that may stay for each live one if space is ample.
 double AllowedDeadRatio(const PlanSearch& search) {
+  if (search.version().blobs().automatic_files() > 0) return 0.15 / 0.85;
   const uint64_t base = search.options().max_bytes_for_level_base;
   return std::clamp(1.5 * RatioOf(base, LiveBytes(search.version())), 1.0 / 3,
                     1.0);
@@ -88,6 +93,25 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
   return taken;
 }
 
+// Returns the files whose values should return to the tables, ascending. Hardly
+// any of them is deleted before all have been emptied.
+std::vector<uint64_t> ScannedFiles(const PlanSearch& search) {
+  const BlobSet& blobs = search.version().blobs();
+  std::vector<uint64_t> files;
+  if (blobs.automatic_files() == 0 ||
+      !blobs.files().front().file->separation().returns_values() ||
+      search.space.max_budget <
+          blobs.live_bytes() + search.conditions.left_by_reads) {
+    return files;
+  }
+  const std::set<uint64_t> stuck = StuckFiles(search);
+  for (const BlobSet::Entry& entry : blobs.files()) {
+    if (entry.file->info().is_automatic() && !stuck.contains(entry.number))
+      files.push_back(entry.number);
+  }
+  return files;
+}
+
 }  // namespace
 
 bool IsBlobGarbageUrgent(const PlanSearch& search) {
@@ -100,21 +124,23 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   const double allowed =
       std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));
-  if (RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
-    return std::nullopt;
-  const std::vector<uint64_t> files =
-      DeadestFiles(version, allowed, search.space, StuckFiles(search));
+  std::vector<uint64_t> files = ScannedFiles(search);
+  if (files.empty()) {
+    if (RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
+      return std::nullopt;
+    files = DeadestFiles(version, allowed, search.space, StuckFiles(search));
+  }
   // Take a table of the deadest file, so that this one is freed first.
   std::multimap<double, std::pair<int, TablePtr>, std::greater<>> tables;
   for (int n = kLastLevel; n >= 0; --n) {
     for (const auto& table : version.level(n)) {
-      double rank = 0;
+      double rank = -1;
       for (const BlobUse& use : table->meta().blob_files) {
         if (!std::ranges::binary_search(files, use.file.number)) continue;
         const BlobSet::Entry& file = *version.blobs().Find(use.file.number);
         rank = std::max(rank, RatioOf(file.dead_bytes(), file.live_bytes));
       }
-      if (rank > 0) tables.insert({rank, {n, table}});
+      if (rank >= 0) tables.insert({rank, {n, table}});
     }
   }
   for (const auto& [rank, each] : tables) {
@@ -130,14 +156,15 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
 
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
   if (plan.is_only_an_edit() || plan.measures() || space.shortage > 0) return;
+  const size_t max_files = MaxBlobFilesOfTable(plan.version->blobs());
   std::set<uint64_t> files;
   const uint64_t bytes = SumOf(plan.tables(), &TableMetadata::blob_bytes);
   for (const auto& table : plan.tables()) {
     for (const BlobUse& use : table->meta().blob_files) {
-      if (files.size() < kMaxBlobFilesOfTable) files.insert(use.file.number);
+      if (files.size() < max_files) files.insert(use.file.number);
     }
   }
-  if (files.size() < kMaxBlobFilesOfTable ||
+  if (files.size() < max_files ||
       plan.input_bytes() + bytes > space.target_budget / 2)
     return;
   plan.limits_blob_files = true;

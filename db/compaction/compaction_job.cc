@@ -16,6 +16,7 @@
 #include "db/output/cache_use.h"
 #include "db/output/deeper_levels.h"
 #include "db/output/job_packing.h"
+#include "db/output/value_survey.h"
 #include "lissom/compaction_filter.h"
 #include "util/binding_filter.h"
 #include "util/excess.h"
@@ -162,7 +163,11 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   options.blobs.files = &plan.version->blobs();
   options.blobs.emptied = plan.emptied_blob_files;
   options.blobs.damaged = plan.damaged_blob_files;
-  if (plan.limits_blob_files) options.blobs.max_files = kMaxBlobFilesOfTable;
+  if (plan.limits_blob_files)
+    options.blobs.max_files = MaxBlobFilesOfTable(plan.version->blobs());
+  // The values that CompactRange moves return to their tables.
+  options.blobs.is_automatic =
+      plan.cancelled == nullptr && Separates(input.options, deps.source);
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   options.fill_indexes =
       WantsIndexesCached(deps.source, plan.version->TableBytes());

@@ -17,6 +17,13 @@ namespace lissom {
 
 namespace {
 
+bool WritesBlobs(const CompactionPlan& plan,
+                 const ColumnFamilyOptions& options) {
+  return options.min_blob_size == Options::kAutoBlobSize
+             ? plan.moved_blob_bytes() > 0
+             : options.min_blob_size != 0;
+}
+
 // They may belong to any CompactionMemory.
 constinit thread_local int requests_of_thread = 0;
 
@@ -71,8 +78,8 @@ size_t BufferBytes(const CompactionPlan& plan,
   return direct + readahead +
          std::clamp(TotalBytes(plan.tables()), kMinOutputBytes,
                     kMaxOutputBytes) +
-         (options.min_blob_size == 0 ? 0
-                                     : 2 * BlobWriter::kWriteBytes + direct) +
+         (WritesBlobs(plan, options) ? 2 * BlobWriter::kWriteBytes + direct
+                                     : 0) +
          std::max(2 * samples, queue) + PackingBytes(plan, options);
 }
 

@@ -14,14 +14,16 @@ namespace {
 
 constexpr int kMaxPostponed = 12;  // Tables of level 0.
 
-// A compaction filter, `ttl` and blob files all need compactions to remove
-// data. A low limit for pending bytes would turn postponed work into stalls.
+// A compaction filter, `ttl` and large blob files all need compactions to
+// remove data. A low limit for pending bytes would turn postponed work into
+// stalls.
 bool MayPostpone(const Version& version, const ColumnFamilyOptions& options) {
   constexpr uint64_t kMinBytes = uint64_t{16} << 20;
   return options.adaptive_compaction && !options.disable_auto_compactions &&
          version.TableBytes() >= kMinBytes &&
          options.compaction_filter_factory == nullptr &&
-         options.ttl <= absl::ZeroDuration() && version.blobs().empty() &&
+         options.ttl <= absl::ZeroDuration() &&
+         version.blobs().file_bytes() <= version.TableBytes() / 16 &&
          options.soft_pending_compaction_bytes_limit / 16 >=
              options.max_bytes_for_level_base;
 }

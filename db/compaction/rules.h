@@ -185,7 +185,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search);
 bool IsBlobGarbageUrgent(const PlanSearch& search);
 
 // Lets a plan that fits move values so that its tables refer to at most
-// kMaxBlobFilesOfTable files, and adds these to its budget. It does so only if
+// MaxBlobFilesOfTable files, and adds these to its budget. It does so only if
 // its tables have that many, and the disk has ample space: a longer list costs
 // only memory.
 void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);

@@ -250,9 +250,17 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
   // Only the default family gets its next memtable before it needs one.
   Ref<Memtable> fresh = memtables_.memtable();
   if (HasFamily(sealing, 0)) fresh = fresh->Successor(number);
+  const auto values = deps_.writes.TakeLoggedValues();
   LISSOM_SYNC_POINT("MemtableSealer:BeforeSeal");
   {
     MutexLock lock(deps_.mu);
+    // Each change has a sequence number of its own. So a memtable that has an
+    // entry for each one of the log shares that log with nothing else.
+    const auto has_whole_log =
+        [&, ended = queue.newest_log()](const Memtable& memtable) {
+          return memtable.log_number() == ended.number &&
+                 memtable.entries() == last - ended.after;
+        };
     // First, so that the queue has every sealed memtable after an exception.
     if (!only_switches)
       queue.NoteSeal(sealing, {.number = number, .after = last});
@@ -262,7 +270,8 @@ void MemtableSealer::Switch(const Keyspaces& sealing, bool more,
       if (!HasFamily(sealing, active.family)) continue;
       deps_.families.KeyspaceOf(active.family)
           ->Seal(last, active.has_unlogged, number,
-                 active.family == 0 ? fresh : nullptr);
+                 active.family == 0 ? fresh : nullptr,
+                 has_whole_log(*active.memtable) ? values : nullptr);
     }
     if (log != nullptr) queue.NoteLog({.number = number, .after = last});
     deps_.owner.OnSealed();

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "db/compaction/level_targets.h"
+#include "db/data_files/blob_format.h"
 #include "db/filename.h"
 #include "util/memory/block_cache.h"
 
@@ -76,6 +77,8 @@ void AddVersionMetrics(const Version& version,
   metrics->blob_files += version.blobs().files().size();
   metrics->blob_file_bytes += version.blobs().file_bytes();
   metrics->dead_blob_bytes += version.blobs().dead_bytes();
+  metrics->automatic_blob_files += version.blobs().automatic_files();
+  metrics->automatic_blob_file_bytes += version.blobs().automatic_bytes();
   metrics->estimated_live_bytes +=
       LiveBytesOfLevel0(version) + version.BottommostBytes();
   uint64_t entries = 0;
@@ -154,8 +157,7 @@ void AddLiveTables(const Version& version, std::string_view family_name,
                          .largest_sequence = meta.largest_sequence,
                          .blob_bytes = meta.blob_bytes});
       for (const BlobUse& use : meta.blob_files) {
-        tables->back().blob_files.push_back(
-            BlobFileName("", use.file.number).substr(1));
+        tables->back().blob_files.push_back(BlobPath("", use.file).substr(1));
       }
     }
   }

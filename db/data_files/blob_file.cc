@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "db/data_files/blob_format.h"
-#include "db/filename.h"
 #include "lissom/status.h"
 #include "util/check.h"
 #include "util/status_macros.h"
@@ -48,7 +47,7 @@ BlobFile::BlobFile(std::shared_ptr<const TableSource> source,
                    const BlobFileInfo& info)
     : source_(std::move(source)),
       info_(info),
-      path_(BlobFileName(source_->directory, info.number)),
+      path_(BlobPath(source_->directory, info)),
       cache_key_(source_->cache == nullptr ? 0 : source_->cache->NewFileKey()),
       // With its entries in the sets of a few versions.
       share_(source_->cache, sizeof(BlobFile) + path_.capacity() + 128) {
@@ -113,7 +112,9 @@ absl::Status BlobFile::Begin(const BlobReference& reference, Loading& loading,
   loading.value = BlobValue::Allocate(reference.size, source_->cache->memory());
   request.offset = reference.offset;
   request.size = reference.record_bytes();
-  request.scratch = loading.value ? loading.value->bytes() : nullptr;
+  // A value in an adopted WAL has no sizes before it.
+  const size_t skipped = info_.is_adopted() ? kBlobSizesBytes : 0;
+  request.scratch = loading.value ? loading.value->bytes() + skipped : nullptr;
   if (loading.value && reference.is_compressed()) {
     loading.record.reset(new (std::nothrow) char[request.size]);
     request.scratch = loading.record.get();

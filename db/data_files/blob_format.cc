@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstring>
 
+#include "db/wal/log_format.h"
 #include "table/format/format.h"
 #include "util/coding.h"
 #include "util/error.h"
@@ -34,27 +35,42 @@ bool EndsWithChecksum(const FileId& id, uint64_t offset,
          DecodeFixed64(bytes.data() + covered);
 }
 
-// Reads the header into the kBlobHeaderBytes at `header`. Ignores source.info.
+// Reads the header into `header`. Ignores source.info.
 absl::StatusOr<BlobFileInfo> ReadBlobHeader(const BlobSource& source,
-                                            char* header) {
+                                            std::string& header) {
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, source.file.Size());
-  LISSOM_RETURN_IF_ERROR(ReadBlobBytes(source, 0, kBlobHeaderBytes, header));
-  const std::string_view bytes(header, kBlobHeaderBytes);
-  const FileId id = {.high = DecodeFixed64(header + 8),
-                     .low = DecodeFixed64(header + 16)};
+  header.resize(kBlobHeaderBytes);
+  LISSOM_RETURN_IF_ERROR(
+      ReadBlobBytes(source, 0, header.size(), header.data()));
+  if (header.starts_with(kWalMagic)) {
+    header.resize(std::min<uint64_t>(size, kMaxLogHeaderBytes));
+    LISSOM_RETURN_IF_ERROR(
+        ReadBlobBytes(source, 0, header.size(), header.data()));
+    // The header has the number that the file had as a WAL.
+    LISSOM_ASSIGN_OR_RETURN(
+        const DecodedLogHeader log,
+        DecodeLogHeader(header, source.path, LogKind::kWal,
+                        DecodeFixed64(header.data() + kLogNumberOffset)));
+    header.resize(log.length);
+    return BlobFileInfo{
+        .size = size, .id = log.header.id, .kind = BlobKind::kAdopted};
+  }
+  const std::string_view bytes = header;
+  const FileId id = {.high = DecodeFixed64(header.data() + 8),
+                     .low = DecodeFixed64(header.data() + 16)};
   Flaw flaw;
   if (!bytes.starts_with(kBlobMagic)) {
     flaw = {.what = "not a blob file: bad magic number"};
   } else if (!EndsWithChecksum(id, 0, bytes)) {
     flaw = {.what = "header checksum mismatch"};
-  } else if (DecodeFixed32(header + 28) > kBlobVersion) {
+  } else if (DecodeFixed32(header.data() + 28) > kBlobVersion) {
     flaw = {.what = "blob file of a newer format", .newer = true};
   }
   if (flaw) return FlawError(source.path, 0, flaw);
   return BlobFileInfo{.size = size, .id = id};
 }
 
-absl::Status CheckBlobHeader(const BlobSource& source, char* header) {
+absl::Status CheckBlobHeader(const BlobSource& source, std::string& header) {
   LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo found,
                           ReadBlobHeader(source, header));
   if (found.id != source.info.id) {
@@ -99,7 +115,38 @@ absl::StatusOr<size_t> VisitBlobs(const BlobSource& source, uint64_t offset,
   return used;
 }
 
+// The same for an adopted WAL, which was synced and so has no torn tail.
+absl::StatusOr<size_t> VisitLogRecords(const BlobSource& source,
+                                       uint64_t offset, std::string_view window,
+                                       VisitBlob visit, uint64_t* next_bytes) {
+  size_t used = 0;
+  while (window.size() - used >= kLogRecordHeaderBytes) {
+    const char* const head = window.data() + used;
+    const uint64_t at = offset + used;
+    const uint64_t bytes = kLogRecordHeaderBytes + DecodeFixed32(head + 4);
+    if (bytes > source.info.size - at)
+      return CorruptionError(source.path, at, "record has an invalid size");
+    if (bytes > window.size() - used) {
+      *next_bytes = bytes;
+      break;
+    }
+    const std::string_view record(head, bytes);
+    if (DecodeFixed32(head) != static_cast<uint32_t>(FileChecksum(
+                                   source.info.id, at, record.substr(4)))) {
+      return CorruptionError(source.path, at, "record checksum mismatch");
+    }
+    LISSOM_RETURN_IF_ERROR(visit({.file = source.info.number, .offset = at},
+                                 record.substr(kLogRecordHeaderBytes)));
+    used += bytes;
+  }
+  return used;
+}
+
 }  // namespace
+
+bool BeginsLikeBlobFile(std::string_view start) {
+  return start.starts_with(kBlobMagic) || start.starts_with(kWalMagic);
+}
 
 void AppendBlobHeader(const FileId& id, std::string* to) {
   const size_t start = to->size();
@@ -114,13 +161,13 @@ void AppendBlobHeader(const FileId& id, std::string* to) {
 absl::StatusOr<BlobFileInfo> ReadBlobFileInfo(const RandomAccessFile& file,
                                               const std::string& path,
                                               const IoContext& io) {
-  char header[kBlobHeaderBytes];
+  std::string header;
   return ReadBlobHeader({.file = file, .path = path, .info = {}, .io = io},
                         header);
 }
 
 absl::Status CheckBlobIdentity(const BlobSource& source) {
-  char header[kBlobHeaderBytes];
+  std::string header;
   return CheckBlobHeader(source, header);
 }
 
@@ -131,6 +178,12 @@ absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
   const char* flaw = nullptr;
   if (record.size() != reference.record_bytes()) {
     flaw = "file is truncated";
+  } else if (reference.checksum.has_value()) {
+    if (!verify || reference.checksum ==
+                       FileChecksum(source.info.id, reference.offset, record)) {
+      return record;
+    }
+    flaw = "value checksum mismatch";
   } else if (verify &&
              !EndsWithChecksum(source.info.id, reference.offset, record)) {
     flaw = "record checksum mismatch";
@@ -170,12 +223,14 @@ absl::Status CheckBlobFile(const BlobSource& source, WritableFile* copy,
                ? absl::OkStatus()
                : copy->Append({&bytes, 1}, source.io);
   };
-  char header[kBlobHeaderBytes];
+  std::string header;
   LISSOM_RETURN_IF_ERROR(CheckBlobHeader(source, header));
-  LISSOM_RETURN_IF_ERROR(append({header, sizeof header}));
+  LISSOM_RETURN_IF_ERROR(append(header));
+  const auto visit_all =
+      header.starts_with(kWalMagic) ? VisitLogRecords : VisitBlobs;
   PageBuffer buffer;
   uint64_t next_bytes = 0;
-  for (uint64_t offset = kBlobHeaderBytes; offset < source.info.size;) {
+  for (uint64_t offset = header.size(); offset < source.info.size;) {
     const uint64_t left = source.info.size - offset;
     if (left < kBlobFramingBytes) {
       return CorruptionError(source.path, offset, "record is truncated");
@@ -184,9 +239,8 @@ absl::Status CheckBlobFile(const BlobSource& source, WritableFile* copy,
     LISSOM_RETURN_IF_ERROR(
         ReadBlobBytes(source, offset, buffer.size(), buffer.data()));
     const std::string_view window(buffer.data(), buffer.size());
-    LISSOM_ASSIGN_OR_RETURN(
-        const size_t used,
-        VisitBlobs(source, offset, window, visit, &next_bytes));
+    LISSOM_ASSIGN_OR_RETURN(const size_t used, visit_all(source, offset, window,
+                                                         visit, &next_bytes));
     LISSOM_RETURN_IF_ERROR(append(window.substr(0, used)));
     offset += used;
   }

@@ -9,6 +9,9 @@
 // a value can be read and trusted whatever has happened to the rest of the
 // file.
 //
+// An adopted WAL keeps its own format (db/wal/log_format.h). The references to
+// its values have their checksums.
+//
 // Errors: kDataLoss with the file and the offset if bytes are wrong or missing;
 //   kUnimplemented for a newer format; I/O errors. Functions that allocate may
 //   throw std::bad_alloc.
@@ -21,6 +24,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/filename.h"
 #include "lissom/file_system.h"
 #include "table/format/blob_reference.h"
 #include "util/file_id.h"
@@ -29,6 +33,18 @@
 namespace lissom {
 
 inline constexpr std::string_view kBlobMagic = "lissombl";
+
+// Returns the function of db/filename.h that names such a file.
+inline auto& BlobNameFunction(bool is_automatic) {
+  return is_automatic ? TableFileName : BlobFileName;
+}
+inline std::string BlobPath(const std::string& directory,
+                            const BlobFileInfo& info) {
+  return BlobNameFunction(info.is_automatic())(directory, info.number);
+}
+
+// Do these first bytes of a file say that it is a blob file, and not a table?
+bool BeginsLikeBlobFile(std::string_view start);
 
 void AppendBlobHeader(const FileId& id, std::string* to);
 
@@ -41,7 +57,7 @@ struct BlobSource {
 };
 
 // Returns the size of the file and the id in its header, which is verified. The
-// number is 0.
+// number is 0, and the kind is kAdopted or kRequested.
 absl::StatusOr<BlobFileInfo> ReadBlobFileInfo(const RandomAccessFile& file,
                                               const std::string& path,
                                               const IoContext& io);
@@ -68,7 +84,8 @@ absl::Status InflateBlob(const std::string& path,
 // Checks the identity, then reads and verifies all records in order, and calls
 // `visit` with the place and the stored bytes of each. Stops with its error. If
 // `copy` is not null, all checked bytes are appended to it; the caller syncs
-// it. Memory: 1 MiB, or the largest record.
+// it. Memory: 1 MiB, or the largest record. The records of an adopted WAL are
+// not values but log records: `stored` is then their body.
 using VisitBlob = absl::FunctionRef<absl::Status(const BlobReference& reference,
                                                  std::string_view stored)>;
 absl::Status CheckBlobFile(const BlobSource& source, WritableFile* copy,

@@ -60,6 +60,9 @@ absl::StatusOr<BlobSet> BlobSet::With(
     next.file_bytes_ += entry.file->info().size;
     next.live_bytes_ += entry.live_bytes;
     next.dead_bytes_ += entry.dead_bytes();
+    if (!entry.file->info().is_automatic()) continue;
+    ++next.automatic_files_;
+    next.automatic_bytes_ += entry.file->info().size;
   }
   std::erase_if(next.files_,
                 [](const Entry& entry) { return entry.live_bytes == 0; });

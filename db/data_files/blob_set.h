@@ -35,6 +35,12 @@ class BlobSet {
       const uint64_t records = file->info().size - kBlobHeaderBytes;
       return records > live_bytes ? records - live_bytes : 0;
     }
+    // May it have keys or values that were deleted or overwritten? An
+    // interrupted compaction of release 0.7.0 made records count twice, which
+    // may hide dead bytes. So too many live bytes count as well.
+    bool may_have_remains() const {
+      return live_bytes != file->info().bytes_without_remains();
+    }
   };
   using Tables = std::span<const TableMetadata* const>;
 
@@ -51,6 +57,9 @@ class BlobSet {
   uint64_t file_bytes() const { return file_bytes_; }
   uint64_t live_bytes() const { return live_bytes_; }
   uint64_t dead_bytes() const { return dead_bytes_; }
+  // The number and the size of the automatic files.
+  uint64_t automatic_files() const { return automatic_files_; }
+  uint64_t automatic_bytes() const { return automatic_bytes_; }
 
   // Returns the file of the reference. kDataLoss: it is not in the set, or has
   // no such place.
@@ -69,6 +78,8 @@ class BlobSet {
   uint64_t file_bytes_ = 0;
   uint64_t live_bytes_ = 0;
   uint64_t dead_bytes_ = 0;
+  uint64_t automatic_files_ = 0;
+  uint64_t automatic_bytes_ = 0;
 };
 
 // The error for a kBlobReference that BlobReference::Decode refuses.

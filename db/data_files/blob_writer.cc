@@ -15,11 +15,12 @@ namespace lissom {
 
 BlobWriter::BlobWriter(std::unique_ptr<WritableFile> file, uint64_t number,
                        const FileId& id, const Compression& compression,
-                       const IoContext& io)
+                       const IoContext& io, BlobKind kind)
     : file_(std::move(file)),
       compression_(compression),
       io_(io),
-      info_{.number = number, .size = kBlobHeaderBytes, .id = id} {
+      info_{
+          .number = number, .size = kBlobHeaderBytes, .id = id, .kind = kind} {
   AppendBlobHeader(id, &out_);
 }
 

@@ -32,7 +32,7 @@ class BlobWriter {
   // `file` is empty.
   BlobWriter(std::unique_ptr<WritableFile> file, uint64_t number,
              const FileId& id, const Compression& compression,
-             const IoContext& io);
+             const IoContext& io, BlobKind kind = BlobKind::kRequested);
 
   // Appends a value, and returns its reference, without an expiry. Requires: it
   // has 1 to WriteBatch::kMaxValueBytes bytes.

@@ -14,6 +14,7 @@
 #include "db/data_files/family_dictionaries.h"
 #include "db/data_files/merge_cost.h"
 #include "db/data_files/open_tables.h"
+#include "db/data_files/separation.h"
 #include "db/data_files/skip_samples.h"
 #include "db/data_files/view_ages.h"
 #include "lissom/file_system.h"
@@ -46,7 +47,11 @@ inline constexpr uint64_t kHiddenByRangeDelete = 1000;
 // nothing, a few tiny tables would stand for all data, and each compaction
 // would concern all of it. They do not count in full, because a compaction that
 // only carries references spends its time on syncs, one or two for each table.
-constexpr uint64_t BlobWeight(uint64_t blob_bytes) { return blob_bytes / 4; }
+// But values in automatic files do, because they may return to their table, and
+// must leave no more garbage in the upper levels than they would there.
+inline uint64_t BlobWeight(const BlobFileInfo& file, uint64_t blob_bytes) {
+  return file.is_automatic() ? blob_bytes : blob_bytes / 4;
+}
 
 // The blocks of a new table that were put into the cache while it was written.
 // The TableFile takes them over. They are not in the manifest, so they do not
@@ -127,17 +132,23 @@ struct TableMetadata {
   }
 
   // The size by which levels become due and tables end (BlobWeight).
-  uint64_t weight() const { return size + BlobWeight(blob_bytes); }
+  uint64_t weight() const {
+    return blob_files.empty()
+               ? size
+               : size + BlobWeight(blob_files.back().file, blob_bytes);
+  }
 
-  // The blob file that was written together with the table, or null. Only this
-  // one is younger than the table.
+  // The blob file that was written or adopted together with the table, or null.
+  // Only this one has a higher number than the table.
   const BlobFileInfo* own_blob_file() const {
     return !blob_files.empty() && blob_files.back().file.number > number
                ? &blob_files.back().file
                : nullptr;
   }
+  // The bytes that were written for that file.
   uint64_t own_blob_bytes() const {
-    return own_blob_file() == nullptr ? 0 : own_blob_file()->size;
+    const BlobFileInfo* const own = own_blob_file();
+    return own == nullptr || own->is_adopted() ? 0 : own->size;
   }
 
   // Are all keys of the table before `user_key`?
@@ -184,6 +195,7 @@ struct TableSource {
       std::make_shared<LazyDictionaries>();
   std::shared_ptr<MergeSpeed> merge_speed = std::make_shared<MergeSpeed>();
   std::shared_ptr<ViewAges> view_ages = std::make_shared<ViewAges>();
+  std::shared_ptr<Separation> separation = std::make_shared<Separation>();
 };
 
 // No other family has this name.

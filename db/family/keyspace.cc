@@ -188,13 +188,16 @@ bool Keyspace::MaySeal() const {
 }
 
 void Keyspace::Seal(SequenceNumber last_sequence, bool has_unlogged,
-                    uint64_t next_log_number, Ref<const Memtable> next) {
+                    uint64_t next_log_number, Ref<const Memtable> next,
+                    std::shared_ptr<const LoggedValues> logged_values) {
   size_t& usual = throttle().table_bytes;
   usual = usual == 0 ? active_bytes() : (usual + active_bytes()) / 2;
-  sealed_.insert(sealed_.begin(), Sealed{.memtable = active_,
-                                         .next_log_number = next_log_number,
-                                         .last_sequence = last_sequence,
-                                         .has_unlogged = has_unlogged});
+  sealed_.insert(sealed_.begin(),
+                 Sealed{.memtable = active_,
+                        .next_log_number = next_log_number,
+                        .last_sequence = last_sequence,
+                        .has_unlogged = has_unlogged,
+                        .logged_values = std::move(logged_values)});
   active_ = std::move(next);
   PublishView();
   sealed_sequence_ = last_sequence;

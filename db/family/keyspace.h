@@ -38,6 +38,7 @@
 #include "db/memtable/memtable.h"
 #include "db/read/reader.h"
 #include "db/version/version_set.h"
+#include "db/wal/logged_values.h"
 #include "db/write/write_throttle.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"
@@ -63,6 +64,8 @@ class Keyspace {
     uint64_t next_log_number = 0;  // The log of the memtable after it.
     SequenceNumber last_sequence = 0;
     bool has_unlogged = false;  // Some of its changes are in no log.
+    // Set if its changes are exactly those of one WAL with large values.
+    std::shared_ptr<const LoggedValues> logged_values = nullptr;
   };
 
   // How close the tree is to the limits at which writes stop. WriteThrottle
@@ -159,8 +162,9 @@ class Keyspace {
   // throws an exception, the memtable may be sealed, but reads do not see
   // `next`.
   void Seal(SequenceNumber last_sequence, bool has_unlogged,
-            uint64_t next_log_number,
-            Ref<const Memtable> next) LISSOM_DB_LOCKED;
+            uint64_t next_log_number, Ref<const Memtable> next,
+            std::shared_ptr<const LoggedValues> logged_values = nullptr)
+      LISSOM_DB_LOCKED;
   // Reads see `memtable` from now on. Requires: there is no active one.
   void Begin(Ref<const Memtable> memtable) LISSOM_DB_LOCKED;
   // Removes the oldest sealed memtable. Requires: the current version has its

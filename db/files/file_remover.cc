@@ -5,6 +5,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "db/data_files/blob_format.h"
 #include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
 #include "util/error.h"
@@ -14,7 +15,7 @@
 namespace lissom {
 
 bool FileRemover::RemoveTables() {
-  const bool any = RetryRemovals();
+  bool any = RetryRemovals();
   std::vector<std::shared_ptr<const TableSource>> sources;
   const std::vector<uint64_t> tables =
       deps_.versions.TakeObsoleteTables(&sources);
@@ -33,9 +34,14 @@ bool FileRemover::RemoveTables() {
   }
   UnmarkRemovedTables(*deps_.source.file_system, deps_.source.directory,
                       tables);
-  const std::vector<uint64_t> blobs = deps_.versions.TakeObsoleteBlobFiles();
-  for (const uint64_t number : blobs) RemoveUnneeded(BlobFileName, number);
-  return any || !tables.empty() || !blobs.empty();
+  for (const bool automatic : {false, true}) {
+    for (const uint64_t number :
+         deps_.versions.TakeObsoleteBlobFiles(automatic)) {
+      RemoveUnneeded(BlobNameFunction(automatic), number);
+      any = true;
+    }
+  }
+  return any || !tables.empty();
 }
 
 void FileRemover::RemoveLogsAndManifests() {

@@ -82,6 +82,9 @@ class CompactionManager {
   void set_quota_is_near(bool is_near) LISSOM_DB_LOCKED {
     quota_is_near_ = is_near;
   }
+  // May a flush of so many bytes put values into automatic blob files? These
+  // keep more garbage than tables do, and need larger steps to free it.
+  bool HasSpaceForGarbage(uint64_t flush_bytes) LISSOM_DB_LOCKED;
   // A put is about to be refused: all values that have expired by now are worth
   // a compaction.
   void IncludeExpiredValues() LISSOM_DB_LOCKED {

@@ -14,18 +14,32 @@
 namespace lissom {
 namespace {
 
+// Only the flush of one `sealed` memtable may choose automatic blob files.
 absl::StatusOr<FlushResult> FlushMemtables(
     const DbDeps& deps, const Keyspace& keyspace,
-    std::vector<Ref<const Memtable>> memtables, const OutputDeps& outputs) {
-  return RunFlush(
-      outputs,
-      {.options = keyspace.CopyOfOptions(),
-       .memtables = std::move(memtables),
-       .snapshots = deps.snapshots.ForJob(),
-       .version = keyspace.version(),
-       .max_range_bytes = kMaxRangeBytes,
-       .syncs_directory = false,
-       .flushed_sequence = deps.versions.flushed(keyspace.family()).sequence});
+    std::vector<Ref<const Memtable>> memtables, const OutputDeps& outputs,
+    const Keyspace::Sealed* sealed = nullptr) {
+  const ColumnFamilyOptions options = keyspace.CopyOfOptions();
+  FlushInput input = {
+      .options = options,
+      .memtables = std::move(memtables),
+      .snapshots = deps.snapshots.ForJob(),
+      .version = keyspace.version(),
+      .max_range_bytes = kMaxRangeBytes,
+      .syncs_directory = false,
+      .flushed_sequence = deps.versions.flushed(keyspace.family()).sequence};
+  if (sealed != nullptr) {
+    MutexLock lock(deps.mu);
+    input.may_separate =
+        deps.compactions.HasSpaceForGarbage(sealed->memtable->memory_bytes());
+    // A WAL that is also kept for change feeds would count twice.
+    if (deps.options.keep_wal_bytes == 0)
+      input.wal = sealed->logged_values.get();
+    input.close_wal = [&deps, sealed] {
+      return deps.writes.SyncEndedLogs(sealed->next_log_number);
+    };
+  }
+  return RunFlush(outputs, input);
 }
 
 }  // namespace
@@ -301,7 +315,8 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
     return FlushMemtables(
         deps_, keyspace, {sealed.memtable},
         deps_.output.LimitedOutputs(keyspace.source(),
-                                    IoContext::Priority::kFlush, hurry));
+                                    IoContext::Priority::kFlush, hurry),
+        &sealed);
   };
   absl::StatusOr<FlushResult> result = flush();
   // A file that cannot repeat an append gets reserved space only when it is

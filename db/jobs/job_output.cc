@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "db/data_files/blob_format.h"
 #include "db/filename.h"
 #include "db/jobs/file_cleaner.h"
 #include "db/output/cache_use.h"
@@ -217,7 +218,8 @@ void JobOutput::RemoveTables(const VersionEdit& edit) {
   for (const VersionEdit::NewTable& added : edit.added) {
     remover.RemoveUnneeded(TableFileName, added.table.number);
     if (const BlobFileInfo* const blob = added.table.own_blob_file())
-      remover.RemoveUnneeded(BlobFileName, blob->number);
+      remover.RemoveUnneeded(BlobNameFunction(blob->is_automatic()),
+                             blob->number);
   }
 }
 

@@ -60,7 +60,9 @@ struct RangeCompaction {
                      keyspace_.source().open_tables->dictionary_bytes() != 0}));
     if (is_thorough() && (begin_.has_value() || end_.has_value()))
       LISSOM_RETURN_IF_ERROR(DropRangeDeletes(old_through));
-    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles());
+    LISSOM_RETURN_IF_ERROR(EmptyAutomaticFiles());
+    LISSOM_RETURN_IF_ERROR(
+        EmptyBlobFiles(RequestedFilesToEmpty(), is_thorough()));
     LISSOM_RETURN_IF_ERROR(RewriteTablesWithRemains());
     if (is_thorough()) LISSOM_RETURN_IF_ERROR(RenewManifest());
     LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
@@ -98,8 +100,33 @@ struct RangeCompaction {
     return Compact(std::move(request));
   }
 
+  // Nothing says which keys the remains in such a file belong to. A thorough
+  // call takes all files, because an adopted WAL may also have log data.
+  absl::Status EmptyAutomaticFiles() {
+    const bool takes_all =
+        is_thorough() || keyspace_.CopyOfOptions().min_blob_size == 0;
+    std::vector<uint64_t> files;
+    {
+      const BorrowedVersion version(deps_.cleaner, keyspace_);
+      for (const BlobSet::Entry& entry : version->blobs().files()) {
+        if (entry.file->info().is_automatic() &&
+            (takes_all || entry.may_have_remains())) {
+          files.push_back(entry.number);
+        }
+      }
+    }
+    Separation& separation = *keyspace_.source().separation;
+    if (!files.empty()) separation.Stop();
+    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles(files, /*everywhere=*/true));
+    if (!begin_.has_value() && !end_.has_value()) separation.Restart();
+    return absl::OkStatus();
+  }
+
   // The result is in ascending order.
-  std::vector<uint64_t> BlobFilesToEmpty(bool all_of_range) const {
+  std::vector<uint64_t> RequestedFilesToEmpty() const {
+    const size_t min_size = keyspace_.CopyOfOptions().min_blob_size;
+    const bool all_of_range =
+        min_size == 0 || min_size == Options::kAutoBlobSize;
     const BorrowedVersion version(deps_.cleaner, keyspace_);
     std::vector<uint64_t> files;
     if (version->blobs().empty()) return files;
@@ -112,12 +139,10 @@ struct RangeCompaction {
     }
     for (const BlobSet::Entry& file : version->blobs().files()) {
       const uint64_t in_range = bytes_in_range[file.number];
-      // An interrupted compaction of release 0.7.0 made records count twice,
-      // which may hide dead bytes. So too many live bytes count as well.
-      const bool may_have_dead =
-          file.live_bytes + kBlobHeaderBytes != file.file->info().size;
+      if (file.file->info().is_automatic()) continue;
       if ((all_of_range && in_range > 0) ||
-          (may_have_dead && (is_thorough() || in_range == file.live_bytes))) {
+          (file.may_have_remains() &&
+           (is_thorough() || in_range == file.live_bytes))) {
         files.push_back(file.number);
       }
     }
@@ -126,9 +151,8 @@ struct RangeCompaction {
 
   // A blob file stays until its last value has moved. So each request empties
   // only as many files as the disk has space for.
-  absl::Status EmptyBlobFiles() {
-    const std::vector<uint64_t> files =
-        BlobFilesToEmpty(keyspace_.CopyOfOptions().min_blob_size == 0);
+  absl::Status EmptyBlobFiles(const std::vector<uint64_t>& files,
+                              bool everywhere) {
     for (size_t next = 0; next < files.size();) {
       if (next > 0) LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
       std::vector<uint64_t> some;
@@ -146,8 +170,8 @@ struct RangeCompaction {
         }
       }
       LISSOM_RETURN_IF_ERROR(
-          Compact({.begin = is_thorough() ? std::nullopt : begin_,
-                   .end = is_thorough() ? std::nullopt : end_,
+          Compact({.begin = everywhere ? std::nullopt : begin_,
+                   .end = everywhere ? std::nullopt : end_,
                    .only =
                        [some](const TableMetadata& table) {
                          return BlobBytesIn(table.blob_files, some) > 0;

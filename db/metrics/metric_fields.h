@@ -167,6 +167,8 @@ inline constexpr MetricField<Metrics> kMetricFields[] = {
      &Metrics::dead_blob_bytes,
      {},
      "live-blob-file-garbage-size"},
+    {"automatic_blob_files", &Metrics::automatic_blob_files},
+    {"automatic_blob_file_bytes", &Metrics::automatic_blob_file_bytes},
     {"values_not_filtered", &Metrics::values_not_filtered,
      Counter::kValuesNotFiltered},
     {"frame_check_failures", &Metrics::frame_check_failures,

@@ -4,14 +4,13 @@
 #include <map>
 
 #include "absl/strings/str_cat.h"
-#include "db/filename.h"
 #include "util/error.h"
 
 namespace lissom {
 
 std::string DataFile::PathIn(const std::string& directory) const {
-  return is_blob ? BlobFileName(directory, number)
-                 : TableFileName(directory, number);
+  return type_of_name() == FileType::kBlob ? BlobFileName(directory, number)
+                                           : TableFileName(directory, number);
 }
 
 absl::Status DataFile::SizeError(const std::string& path,
@@ -29,8 +28,11 @@ DataFile DataFileOf(const TableMetadata& table) {
 }
 
 DataFile DataFileOf(const BlobFileInfo& blob) {
-  return {
-      .number = blob.number, .size = blob.size, .id = blob.id, .is_blob = true};
+  return {.number = blob.number,
+          .size = blob.size,
+          .id = blob.id,
+          .is_blob = true,
+          .is_automatic = blob.is_automatic()};
 }
 
 std::vector<DataFile> DataFilesOf(

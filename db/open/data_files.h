@@ -10,6 +10,7 @@
 
 #include "absl/status/status.h"
 #include "db/data_files/table_file.h"
+#include "db/filename.h"
 #include "db/version/version_edit.h"
 #include "table/format/blob_reference.h"
 #include "util/file_id.h"
@@ -22,7 +23,11 @@ struct DataFile {
   FileId id = {};
   bool is_blob = false;
   uint64_t trimmed_bytes = 0;  // At its start. They may be zeros.
+  bool is_automatic = false;   // A blob file that is named like a table.
 
+  FileType type_of_name() const {
+    return is_blob && !is_automatic ? FileType::kBlob : FileType::kTable;
+  }
   std::string PathIn(const std::string& directory) const;
   // kDataLoss: the file at `path` has `found` bytes instead of `size`.
   absl::Status SizeError(const std::string& path, uint64_t found) const;

@@ -95,8 +95,7 @@ std::set<std::pair<FileType, uint64_t>> NamedBy(const ManifestState& state) {
   named.emplace(FileType::kManifest, state.manifest_number);
   for (const auto& log : state.logs) named.emplace(FileType::kWal, log.number);
   for (const DataFile& file : DataFilesOf(state.tables)) {
-    named.emplace(file.is_blob ? FileType::kBlob : FileType::kTable,
-                  file.number);
+    named.emplace(file.type_of_name(), file.number);
   }
   return named;
 }

@@ -49,6 +49,9 @@ struct FieldPrinter {
   Text operator()(OptionField::FileMode v) const {
     return absl::StrFormat("%o", *v.bits);
   }
+  Text operator()(OptionField::BlobSize v) const {
+    return *v.bytes == Options::kAutoBlobSize ? "auto" : (*this)(v.bytes);
+  }
   Text operator()(const double* v) const { return NumberValueText(*v); }
   template <typename Value>
   Text operator()(const std::optional<Value>* v) const {
@@ -146,6 +149,10 @@ struct FieldParser {
   }
   Wanted operator()(OptionField::FileMode v) const {
     return Take(ParseFileMode(text), v.bits, kFileModeRule);
+  }
+  Wanted operator()(OptionField::BlobSize v) const {
+    return Is("auto") ? Take<size_t>(Options::kAutoBlobSize, v.bytes, "")
+                      : (*this)(v.bytes);
   }
   Wanted operator()(double* v) const {
     return Take(ParseNumberValue(text), v, "a number");
@@ -266,7 +273,7 @@ std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
       {"hard_pending_compaction_bytes_limit",
        &o.hard_pending_compaction_bytes_limit, kTunable},
       {"ttl", &o.ttl, kTunable},
-      {"min_blob_size", &o.min_blob_size, kTunable},
+      {"min_blob_size", OptionField::BlobSize{&o.min_blob_size}, kTunable},
       {"adaptive_compaction", &o.adaptive_compaction, kTunable},
       {"disable_auto_compactions", &o.disable_auto_compactions, kTunable}};
 }

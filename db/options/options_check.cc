@@ -139,8 +139,9 @@ void CheckFeatures(const ColumnFamilyOptions& options, Faults& faults) {
                  KeyOrder(options.comparator).is_stock(),
              "prefix_extractor", "needs one of the two built-in comparators");
   faults.Add(options.min_blob_size == 0 ||
+                 options.min_blob_size == Options::kAutoBlobSize ||
                  Within(options.min_blob_size, size_t{16}, kGiB),
-             "min_blob_size", "must be 0, or 16 bytes to 1 GiB");
+             "min_blob_size", "must be auto, 0, or 16 bytes to 1 GiB");
 }
 
 // Adds the faults of all families in `column_families` to `own`, which says

@@ -6,6 +6,7 @@
 #include "db/data_files/blob_format.h"
 #include "db/history/visibility.h"
 #include "lissom/write_batch.h"
+#include "table/format/format.h"
 #include "util/coding.h"
 #include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
@@ -24,12 +25,20 @@ bool ListsFile(std::span<const uint64_t> files, uint64_t number) {
 
 }  // namespace
 
-BlobOutput::BlobOutput(const BlobOutputOptions& options, NewWriter new_writer)
-    : options_(options), new_writer_(std::move(new_writer)) {}
+BlobOutput::BlobOutput(const BlobOutputOptions& options, NewWriter new_writer,
+                       Adopt adopt)
+    : options_(options),
+      new_writer_(std::move(new_writer)),
+      adopt_(std::move(adopt)) {}
 
 absl::Status BlobOutput::Add(EntryKind kind, std::string_view value,
-                             AddEntry add) {
+                             AddEntry add, SequenceNumber sequence) {
   if (IsApart(kind)) return AddReference(value, add);
+  if (options_.is_automatic && kind != EntryKind::kPut) return add(kind, value);
+  if (options_.adopted != nullptr) {
+    const uint64_t offset = options_.adopted->OffsetOf(sequence);
+    return offset == 0 ? add(kind, value) : AddLogged(value, offset, add);
+  }
   const ExpiryTime expiry = Expires(kind) ? ExpiryOf(value) : 0;
   const std::string_view bare = expiry != 0 ? WithoutExpiry(value) : value;
   if ((expiry == 0 && !ShowsValue(kind)) || !IsLarge(bare.size()) ||
@@ -38,6 +47,26 @@ absl::Status BlobOutput::Add(EntryKind kind, std::string_view value,
   }
   LISSOM_RETURN_IF_ERROR(OpenWriter());
   return AddWritten(writer_->Add(bare), expiry, add);
+}
+
+absl::Status BlobOutput::AddLogged(std::string_view value, uint64_t offset,
+                                   AddEntry add) {
+  const auto size = static_cast<uint32_t>(value.size());
+  BlobReference reference = {
+      .offset = offset,
+      .stored_size = size,
+      .size = size,
+      .checksum = FileChecksum(options_.adopted->log.id, offset, value)};
+  if (uses_.empty()) {
+    LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo file, adopt_(reference));
+    uses_.push_back({.file = file});
+  }
+  BlobUse& use = uses_.back();
+  reference.file = use.file.number;
+  use.bytes += size;
+  if (++logged_values_ == options_.changes_of_adopted)
+    use.file.value_bytes = static_cast<uint32_t>(use.bytes);
+  return AddWritten(reference, 0, add);
 }
 
 absl::StatusOr<const BlobFile*> BlobOutput::FileOf(
@@ -66,9 +95,23 @@ absl::Status BlobOutput::AddReference(std::string_view value, AddEntry add) {
   return add(EntryKind::kBlobReference, value);
 }
 
+// Tables would be read in large pieces. So that automatic files need no more
+// requests to the disk, the kernel reads the neighbours of each value, too.
+// This or a later table will probably need them.
+void BlobOutput::ReadAround(const BlobFile& file,
+                            const BlobReference& reference) {
+  constexpr uint64_t kChunkBytes = uint64_t{256} << 10;
+  const uint64_t chunk = reference.offset / kChunkBytes;
+  if (file.info().is_automatic() &&
+      requested_.insert(reference.file << 24 ^ chunk).second) {
+    file.Prefetch(chunk * kChunkBytes, kChunkBytes, kReadsOfBlobs);
+  }
+}
+
 absl::Status BlobOutput::Move(const BlobFile& file,
                               const BlobReference& reference, AddEntry add) {
   LISSOM_ASSIGN_OR_RETURN(const TablePin pin, file.Pin(kReadsOfBlobs));
+  ReadAround(file, reference);
   PageBuffer record;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view stored,
                           ReadBlobRecord({.file = *pin.blob_file(),
@@ -77,11 +120,13 @@ absl::Status BlobOutput::Move(const BlobFile& file,
                                           .io = kReadsOfBlobs.io},
                                          reference, &record));
   bytes_read_ += reference.record_bytes();
-  if (IsLarge(reference.size)) {
+  if (IsLarge(reference.size) ||
+      (options_.is_automatic && file.info().is_automatic())) {
     LISSOM_RETURN_IF_ERROR(OpenWriter());
     return AddWritten(writer_->AddStored(stored, reference.size),
                       reference.expiry, add);
   }
+  if (file.info().is_adopted()) return add(EntryKind::kPut, stored);
   // The expiry follows the value. In a record the checksum makes room for it.
   PageBuffer inflated;
   char* value = record.data() + kBlobSizesBytes;
@@ -122,6 +167,7 @@ absl::StatusOr<std::vector<BlobUse>> BlobOutput::FinishTable() {
     writer_.reset();
   }
   table_bytes_ = 0;
+  requested_.clear();
   return std::exchange(uses_, {});
 }
 

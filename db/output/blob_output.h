@@ -3,6 +3,8 @@
 //
 //   a large value     goes into the blob file of the current table, and the
 //                     table gets a reference
+//   a logged value    stays in the WAL, if the flush adopts that. The table
+//                     gets a reference with the value's checksum.
 //   a reference       is copied, and its value is not read, unless the value
 //                     has to move
 //   a moved value     keeps its sequence. It goes into the blob file of the
@@ -25,6 +27,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -32,18 +35,29 @@
 #include "absl/status/statusor.h"
 #include "db/data_files/blob_set.h"
 #include "db/data_files/blob_writer.h"
+#include "db/wal/logged_values.h"
 #include "lissom/options.h"
 #include "table/format/blob_reference.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
 
-// For BlobOutputOptions::max_files.
-inline constexpr size_t kMaxBlobFilesOfTable = 128;
+// For BlobOutputOptions::max_files. A table with automatic files stands for
+// fewer values (BlobWeight), so each of its files costs more memory in a list.
+// But their values are often in the order of their arrival, and slow to move.
+inline size_t MaxBlobFilesOfTable(const BlobSet& files) {
+  return files.automatic_files() == 0 ? 128 : 1024;
+}
 
 // What it points to must outlive the output. Lists of files ascend.
 struct BlobOutputOptions {
   size_t min_size = 0;  // Of a large value. 0: no blob file is written.
+  // New files are automatic, and get no value that expires. They also get the
+  // values that move out of other automatic files.
+  bool is_automatic = false;
+  // Not null: only its values are large, and they stay in that WAL.
+  const LoggedValues* adopted = nullptr;
+  uint64_t changes_of_adopted = 0;  // All that it has.
   Compression compression = Compression::None();
   const BlobSet* files = nullptr;  // Has those that the references name.
   std::span<const uint64_t> emptied = {};  // Their values move.
@@ -56,13 +70,19 @@ class BlobOutput {
  public:
   using NewWriter =
       std::function<absl::StatusOr<std::unique_ptr<BlobWriter>>()>;
+  // Gives the adopted WAL its name as a blob file, and returns that file.
+  using Adopt = std::function<absl::StatusOr<BlobFileInfo>(
+      const BlobReference& first_reference)>;
   using AddEntry =
       absl::FunctionRef<absl::Status(EntryKind kind, std::string_view value)>;
 
-  BlobOutput(const BlobOutputOptions& options, NewWriter new_writer);
+  BlobOutput(const BlobOutputOptions& options, NewWriter new_writer,
+             Adopt adopt = nullptr);
 
   // Calls `add` with what the table gets for an entry of any kind.
-  absl::Status Add(EntryKind kind, std::string_view value, AddEntry add);
+  // `sequence` is the one with which it was logged.
+  absl::Status Add(EntryKind kind, std::string_view value, AddEntry add,
+                   SequenceNumber sequence = 0);
   // Makes the blob file of the current table durable, if it has one. Returns
   // the files that the table refers to, and goes on to the next table.
   absl::StatusOr<std::vector<BlobUse>> FinishTable();
@@ -73,8 +93,12 @@ class BlobOutput {
   // to be damaged, and the caller must keep the reference.
   absl::StatusOr<Ref<const BlobValue>> Load(const BlobReference& reference);
 
-  // Of the records that the current table refers to.
-  uint64_t table_bytes() const { return table_bytes_; }
+  // The BlobWeight of the records that the current table refers to.
+  uint64_t table_weight() const {
+    return writer_ != nullptr ? BlobWeight(writer_->info(), table_bytes_)
+           : uses_.empty()    ? 0
+                              : BlobWeight(uses_.back().file, table_bytes_);
+  }
   uint64_t bytes_read() const { return bytes_read_; }
 
  private:
@@ -83,6 +107,8 @@ class BlobOutput {
   }
   absl::StatusOr<const BlobFile*> FileOf(const BlobReference& reference) const;
   absl::Status AddReference(std::string_view value, AddEntry add);
+  absl::Status AddLogged(std::string_view value, uint64_t offset, AddEntry add);
+  void ReadAround(const BlobFile& file, const BlobReference& reference);
   absl::Status Move(const BlobFile& file, const BlobReference& reference,
                     AddEntry add);
   absl::Status OpenWriter();
@@ -91,10 +117,14 @@ class BlobOutput {
 
   const BlobOutputOptions options_;
   const NewWriter new_writer_;
+  const Adopt adopt_;
   std::unique_ptr<BlobWriter> writer_;  // Of the current table, or null.
   std::vector<BlobUse> uses_;           // The same, without writer_'s file.
   uint64_t table_bytes_ = 0;
   uint64_t bytes_read_ = 0;
+  uint64_t logged_values_ = 0;
+  // Hashes of the chunks that ReadAround has requested for the current table.
+  std::unordered_set<uint64_t> requested_;
   std::string encoded_;  // Scratch: a reference.
 };
 

@@ -12,6 +12,7 @@
 #include "db/output/cache_use.h"
 #include "db/output/job_packing.h"
 #include "db/output/sequence_slice.h"
+#include "db/output/value_survey.h"
 #include "lissom/status.h"
 #include "table/merging_iterator.h"
 #include "table/range_delete/range_delete_stream.h"
@@ -73,13 +74,20 @@ FilterPolicy FilterIn(const Version& version, FilterPolicy policy) {
 }
 
 OutputOptions OptionsOfFlush(const OutputDeps& deps, const FlushInput& input,
-                             size_t min_blob_size) {
+                             ValuePlace place) {
   OutputOptions options = OutputOptionsFor(input.options, 0);
   // Write one table, however large it is, unless its range deletes do not fit.
   // More tables would only make level 0 longer.
   options.target_bytes = std::numeric_limits<uint64_t>::max();
   options.max_range_bytes = input.max_range_bytes;
-  options.blobs.min_size = min_blob_size;
+  if (place == ValuePlace::kTable) {
+    options.blobs.min_size = 0;
+  } else if (place != ValuePlace::kRequestedFile) {
+    options.blobs = {.min_size = kMinAutomaticValue,
+                     .is_automatic = true,
+                     .adopted = place == ValuePlace::kWal ? input.wal : nullptr,
+                     .changes_of_adopted = input.memtables.front()->entries()};
+  }
   options.priority = IoContext::Priority::kFlush;
   if (input.version != nullptr && !input.options.disable_auto_compactions)
     options.filter_policy = FilterIn(*input.version, options.filter_policy);
@@ -240,7 +248,7 @@ bool MayDivide(const FlushInput& input) {
 
 // `saves_space`: it writes no file that it can do without.
 absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
-                                      const FlushInput& input,
+                                      const FlushInput& input, ValuePlace place,
                                       bool saves_space) {
   uint64_t entries = 0;
   SequenceNumber newest = 0;
@@ -253,8 +261,7 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   FlushResult result;
   if (is_empty) return result;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
-  OutputOptions options = OptionsOfFlush(
-      deps, input, saves_space ? 0 : input.options.min_blob_size);
+  OutputOptions options = OptionsOfFlush(deps, input, place);
   options.packing = PackingOfFlush(deps, input.options, input.version.get());
   if (options.packing.has_value())
     ShowMemtables(input.memtables, *options.packing);
@@ -287,14 +294,23 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
 
 absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                      const FlushInput& input) {
+  Separation& separation = *deps.source.separation;
+  const ValuePlace place = PlaceOfLargeValues(deps, input);
+  if (place == ValuePlace::kWal) LISSOM_RETURN_IF_ERROR(input.close_wal());
   absl::StatusOr<FlushResult> result =
-      FlushOnce(deps, input, /*saves_space=*/false);
+      FlushOnce(deps, input, place, /*saves_space=*/false);
+  if (place == ValuePlace::kWal && absl::IsUnimplemented(result.status())) {
+    separation.NoteFailedAdoption();
+    result = FlushOnce(deps, input, ValuePlace::kAutomaticFile, false);
+  }
   // The disk reserve is only as large as one table needs. Values take more
   // space in a blob file, for their records and references.
   if (KindOf(result.status()) == ErrorKind::kNoSpace &&
-      (input.options.min_blob_size != 0 || MayDivide(input))) {
-    return FlushOnce(deps, input, /*saves_space=*/true);
+      (place != ValuePlace::kTable || MayDivide(input))) {
+    return FlushOnce(deps, input, ValuePlace::kTable, /*saves_space=*/true);
   }
+  if (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile)
+    separation.NoteSeparated(input.memtables.front()->memory_bytes());
   return result;
 }
 

@@ -21,6 +21,7 @@
 #define LISSOM_DB_OUTPUT_FLUSH_JOB_H_
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -61,6 +62,12 @@ struct FlushInput {
   // `version` has all changes up to here, and the memtables have the next ones.
   // If this is known, sequences may be raised (db/history/raised_sequences.h).
   std::optional<SequenceNumber> flushed_sequence = std::nullopt;
+  // The disk has enough space for automatic blob files and their garbage.
+  bool may_separate = false;
+  // The WAL that has the changes of the only memtable and no others, or null.
+  // `close_wal` trims and syncs it.
+  const LoggedValues* wal = nullptr;
+  std::function<absl::Status()> close_wal = nullptr;
 };
 
 struct FlushResult {

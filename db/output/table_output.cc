@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/blob_format.h"
 #include "db/filename.h"
 #include "db/history/raised_sequences.h"
 #include "db/history/visibility.h"
@@ -40,8 +41,11 @@ OutputOptions OutputOptionsFor(const ColumnFamilyOptions& options, int level) {
   output.merge_operator = options.merge_operator.get();
   output.prefix_extractor = options.prefix_extractor;
   // A value stays in its blob file, whichever level its key is in.
-  output.blobs = {.min_size = options.min_blob_size,
-                  .compression = CompressionOf(options, Version::kLevels - 1)};
+  if (options.min_blob_size != Options::kAutoBlobSize) {
+    output.blobs = {
+        .min_size = options.min_blob_size,
+        .compression = CompressionOf(options, Version::kLevels - 1)};
+  }
   return output;
 }
 
@@ -51,7 +55,9 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
       range_deletes_(deps.source.order),
       large_bytes_(options_.blobs.min_size == 0 ? SIZE_MAX
                                                 : options_.blobs.min_size),
-      blobs_(options_.blobs, [this] { return StartBlobFile(); }) {
+      blobs_(
+          options_.blobs, [this] { return StartBlobFile(); },
+          [this](const BlobReference& first) { return AdoptWal(first); }) {
   if (options_.smallest_limit.has_value()) {
     cutter_.PassSamples(options_.smallest_limit->user_key);
   }
@@ -62,7 +68,7 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
   builder_.reset();  // Closes the file.
   blobs_.Abandon();
   RemoveFiles(numbers_, TableFileName);
-  RemoveFiles(blob_numbers_, BlobFileName);
+  RemoveFiles(blob_numbers_, BlobNameFunction(options_.blobs.is_automatic));
 }
 
 [[gnu::cold]] void TableOutput::RemoveFiles(
@@ -111,7 +117,7 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
   if (Expires(key.kind()) || IsApart(key.kind()) ||
       value.size() >= large_bytes_) [[unlikely]] {
     bytes_until_measured_ = 0;
-    return AddUnusual({key.user_key, trailer}, value);
+    return AddUnusual({key.user_key, trailer}, value, key.sequence());
   }
   bytes_until_measured_ -=
       std::ssize(key.user_key) + std::ssize(value) + int64_t{sizeof trailer};
@@ -139,14 +145,17 @@ absl::Status TableOutput::AddCompressed(InternalKeyView key,
 }
 
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
-    const InternalKeyView& key, std::string_view value) {
-  return blobs_.Add(key.kind(), value,
-                    [&](EntryKind kind, std::string_view stored) {
-                      const InternalKeyView entry = {
-                          key.user_key, PackTrailer(key.sequence(), kind)};
-                      NoteExpiry(entry, stored);
-                      return builder_->Add(entry, stored);
-                    });
+    const InternalKeyView& key, std::string_view value,
+    SequenceNumber logged_sequence) {
+  return blobs_.Add(
+      key.kind(), value,
+      [&](EntryKind kind, std::string_view stored) {
+        const InternalKeyView entry = {key.user_key,
+                                       PackTrailer(key.sequence(), kind)};
+        NoteExpiry(entry, stored);
+        return builder_->Add(entry, stored);
+      },
+      logged_sequence);
 }
 
 [[gnu::noinline]] void TableOutput::NoteOldVersion(
@@ -220,17 +229,16 @@ bool TableOutput::IsFullBefore(std::string_view user_key) {
 }
 
 uint64_t TableOutput::weight() const {
-  uint64_t weight = builder_ == nullptr ? 0
-                                        : builder_->EstimatedFileSize() +
-                                              BlobWeight(blobs_.table_bytes());
+  uint64_t weight = builder_ == nullptr
+                        ? 0
+                        : builder_->EstimatedFileSize() + blobs_.table_weight();
   for (const TableMetadata& table : tables_) weight += table.weight();
   return weight;
 }
 
 bool TableOutput::IsLargeEnough(bool at_boundary) {
   constexpr int64_t kStride = 32 << 10;
-  const uint64_t size =
-      builder_->EstimatedFileSize() + BlobWeight(blobs_.table_bytes());
+  const uint64_t size = builder_->EstimatedFileSize() + blobs_.table_weight();
   bytes_until_measured_ =
       size + 8 * kStride < options_.target_bytes ? kStride : 0;
   return size >= options_.target_bytes ||
@@ -267,11 +275,42 @@ TableOutput::CreateFile(std::string (&name)(const std::string&, uint64_t),
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<BlobWriter>>
 TableOutput::StartBlobFile() {
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
-                          CreateFile(BlobFileName, blob_numbers_));
-  return std::make_unique<BlobWriter>(std::move(file), blob_numbers_.back(),
-                                      deps_.new_file_id(),
-                                      options_.blobs.compression, io());
+  const bool is_automatic = options_.blobs.is_automatic;
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<WritableFile> file,
+      CreateFile(BlobNameFunction(is_automatic), blob_numbers_));
+  return std::make_unique<BlobWriter>(
+      std::move(file), blob_numbers_.back(), deps_.new_file_id(),
+      options_.blobs.compression, io(),
+      is_automatic ? BlobKind::kAutomatic : BlobKind::kRequested);
+}
+
+// A user's file system may treat WALs differently from tables. So this reads a
+// value under the new name before any table depends on that.
+[[gnu::cold]] absl::StatusOr<BlobFileInfo> TableOutput::AdoptWal(
+    const BlobReference& first_reference) {
+  FileSystem& files = *deps_.source.file_system;
+  const LoggedValues::Log& log = options_.blobs.adopted->log;
+  const BlobFileInfo info = {.number = deps_.new_file_number(),
+                             .size = log.size,
+                             .id = log.id,
+                             .kind = BlobKind::kAdopted};
+  const std::string path = BlobPath(deps_.source.directory, info);
+  const auto link_and_read = [&]() -> absl::Status {
+    const std::string wal = WalFileName(deps_.source.directory, log.number);
+    blob_numbers_.push_back(info.number);
+    const absl::Status linked = files.LinkFile(wal, path, io());
+    if (absl::IsAlreadyExists(linked)) blob_numbers_.pop_back();  // Not ours.
+    LISSOM_RETURN_IF_ERROR(linked);
+    LISSOM_ASSIGN_OR_RETURN(const auto file, files.OpenForRead(path, io()));
+    const BlobSource source = {*file, path, info, io()};
+    LISSOM_RETURN_IF_ERROR(CheckBlobIdentity(source));
+    PageBuffer value;
+    return ReadBlobRecord(source, first_reference, &value).status();
+  };
+  const absl::Status status = link_and_read();
+  if (status.ok()) return info;
+  return absl::UnimplementedError(status.message());
 }
 
 [[gnu::cold]] absl::Status TableOutput::StartTable() {

@@ -181,6 +181,7 @@ class TableOutput {
   // Appends an entry. `may_cut`: a new table may begin here, because no entry
   // of the same user key came before. The value may go into a blob file
   // (blob_output.h). After an error the output must be destroyed.
+  // kUnimplemented: the WAL cannot be adopted.
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
   // The same for the current entry of `input`, whose value is still compressed.
@@ -238,12 +239,14 @@ class TableOutput {
       std::string (&name)(const std::string&, uint64_t),
       std::vector<uint64_t>& made);
   absl::StatusOr<std::unique_ptr<BlobWriter>> StartBlobFile();
+  absl::StatusOr<BlobFileInfo> AdoptWal(const BlobReference& first_reference);
   void RemoveFiles(const std::vector<uint64_t>& numbers,
                    std::string (&name)(const std::string&, uint64_t));
   IoContext io() const {
     return {.kind = IoContext::Kind::kTable, .priority = options_.priority};
   }
-  absl::Status AddUnusual(const InternalKeyView& key, std::string_view value);
+  absl::Status AddUnusual(const InternalKeyView& key, std::string_view value,
+                          SequenceNumber logged_sequence);
   void NoteExpiry(const InternalKeyView& key, std::string_view value);
   void NoteExpiry(ExpiryTime expiry, uint64_t bytes);
   absl::Status StartWithoutEntries(const RangeDeletes& range_deletes);

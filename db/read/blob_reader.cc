@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "db/read/lost_time.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -74,18 +75,21 @@ void BlobReader::Resolve(std::span<LookupRequest> requests,
 }
 
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
-                             bool forward) {
+                             bool forward, bool* is_sample) {
   BlobRead read = {.reference = reference_};
   reader.Read(std::span(&read, 1));
   if (!read.status.ok()) return std::move(read.status);
   value_ = std::move(read.value);
-  if (!read.from_file || scan == nullptr || !scan->Valid())
-    return absl::OkStatus();
+  if (!read.from_file) return absl::OkStatus();
+  *is_sample = scanning_ && IsBlobStepSample(reference_);
   if (!scanning_ || forward_ != forward) {
     scanning_ = true;
     forward_ = forward;
     ahead_.reset();
-  } else if (const DataBlockCursor* const cursor = scan->Lend(forward).cursor) {
+    return absl::OkStatus();
+  }
+  if (scan == nullptr || !scan->Valid()) return absl::OkStatus();
+  if (const DataBlockCursor* const cursor = scan->Lend(forward).cursor) {
     if (ahead_ == nullptr) ahead_ = std::make_unique<BlobReadahead>();
     ahead_->Advance({.files = reader.files_,
                      .order = reader.order_,

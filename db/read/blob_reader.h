@@ -78,7 +78,9 @@ class ShownBlob {
   // If `scan` is not null, the values that come next in it are requested, from
   // the second value on that is not in the cache. Requires: `forward` is the
   // direction of its last move.
-  absl::Status Load(const BlobReader& reader, EntryCursor* scan, bool forward);
+  // Sets *is_sample if this step is one for ChargeBlobStep.
+  absl::Status Load(const BlobReader& reader, EntryCursor* scan, bool forward,
+                    bool* is_sample);
   // Call this at a seek, after which the iterator may read only one value.
   void EndScan() { scanning_ = false; }
   // Empty until it is loaded.

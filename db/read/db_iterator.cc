@@ -678,8 +678,12 @@ class DbIterator final : public Iterator {
   // After an error, sets the status and returns false.
   [[gnu::noinline]] bool LoadBlob() {
     if (!core_->mark.open()) return Check(core_->EndError());
-    return Check(blob_.Load({*point_.view, table_options_, core_->metrics},
-                            allows_unprepared_ ? nullptr : &inner_, !reverse_));
+    bool is_sample = false;
+    absl::Status status = blob_.Load(
+        {*point_.view, table_options_, core_->metrics},
+        allows_unprepared_ ? nullptr : &inner_, !reverse_, &is_sample);
+    if (is_sample) ChargeBlobStep(*core_, point_.view->version());
+    return Check(std::move(status));
   }
 
   [[gnu::noinline]] std::string_view OwnValue() {

@@ -15,6 +15,8 @@ constexpr uint64_t kFilterTime = 2;
 constexpr uint64_t kSeekTime = 16;
 constexpr uint64_t kBlockReadTime = 56;  // Of a block of the default size.
 constexpr uint64_t kSlowStepTime = 4;
+constexpr uint64_t kBlobStepTime = 16;  // More than a step in a table takes.
+constexpr uint64_t kBlobStepsPerSample = 64;
 // Skipping this many tombstones takes about as long as a flush, the compaction
 // after it, and their syncs.
 constexpr uint64_t kSkipsWorthAFlush = uint64_t{1} << 17;
@@ -159,6 +161,23 @@ void ChargeTombstones(IteratorCore& core, const View& view,
   }
   if (Charge(view.version(), *table, kTombstonesPerSample, is_queue))
     core.NoteSlowReads();
+}
+
+bool IsBlobStepSample(const BlobReference& reference) {
+  constexpr uint32_t kLargeValue = 16 << 10;
+  constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;
+  return reference.size < kLargeValue &&
+         (reference.offset + reference.file) * kGoldenRatio <
+             UINT64_MAX / kBlobStepsPerSample;
+}
+
+void ChargeBlobStep(IteratorCore& core, const Version& version) {
+  const BlobSet& blobs = version.blobs();
+  if (blobs.automatic_files() > 0 &&
+      blobs.files().front().file->separation().AddLostTime(
+          kBlobStepsPerSample * kBlobStepTime, blobs.automatic_bytes())) {
+    core.NoteSlowReads();
+  }
 }
 
 }  // namespace lissom

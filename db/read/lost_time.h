@@ -50,6 +50,12 @@ void ChargeTombstones(IteratorCore& core, const View& view,
                       const KeyBounds& bounds, size_t source,
                       const InternalKeyView& key, uint64_t skipped_in_move);
 
+// A scan has read a value from a blob file, which takes longer than a step in a
+// table unless the value is large. The time counts for the whole family
+// (db/data_files/separation.h). The place of a value decides if it is a sample.
+bool IsBlobStepSample(const BlobReference& reference);
+void ChargeBlobStep(IteratorCore& core, const Version& version);
+
 }  // namespace lissom
 
 #endif  // LISSOM_DB_READ_LOST_TIME_H_

@@ -4,7 +4,6 @@
 
 #include "db/data_files/blob_set.h"
 #include "db/data_files/table_check.h"
-#include "db/filename.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
 
@@ -34,7 +33,7 @@ absl::StatusOr<bool> BlobSalvage::IsWhole(const BlobFileInfo& info) {
 }
 
 absl::StatusOr<BlobSource> BlobSalvage::Open(const BlobFileInfo& info) {
-  std::string path = BlobFileName(job_.directory(), info.number);
+  std::string path = BlobPath(job_.directory(), info);
   if (file_ == nullptr || path != path_) {
     file_.reset();
     path_ = std::move(path);

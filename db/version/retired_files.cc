@@ -41,8 +41,8 @@ std::vector<RetiredFiles::File> RetiredFiles::RemovedBy(
           next.at(family)->blobs().Find(blob.number) != nullptr) {
         continue;
       }
-      files.push_back(
-          {blob.number, blob.file->info().size, true, blob.file, source});
+      files.push_back({blob.number, blob.file->info().size, true, blob.file,
+                       source, 0, blob.file->info().is_automatic()});
     }
   }
   return files;
@@ -64,7 +64,9 @@ void RetiredFiles::AddOrphans(const VersionEdit& edit,
         {.number = added.table.number,
          .source = source == sources.end() ? nullptr : source->second});
     if (const BlobFileInfo* const blob = added.table.own_blob_file()) {
-      orphans_.push_back({.number = blob->number, .is_blob = true});
+      orphans_.push_back({.number = blob->number,
+                          .is_blob = true,
+                          .is_automatic = blob->is_automatic()});
     }
   }
 }
@@ -95,7 +97,8 @@ std::set<uint32_t> RetiredFiles::families() const {
 }
 
 std::vector<uint64_t> RetiredFiles::TakeUnused(
-    bool blobs, std::vector<std::shared_ptr<const TableSource>>* sources) {
+    bool blobs, std::vector<std::shared_ptr<const TableSource>>* sources,
+    bool automatic) {
   // Reserve memory first. If push_back threw an exception, erase_if would leave
   // elements without their objects, which would then look unused.
   std::vector<uint64_t> unused;
@@ -103,7 +106,9 @@ std::vector<uint64_t> RetiredFiles::TakeUnused(
   if (sources != nullptr) sources->reserve(sources->size() + unused.capacity());
   for (std::vector<File>* const files : {&removed_, &orphans_}) {
     std::erase_if(*files, [&](const File& file) {
-      if (file.is_blob != blobs || !file.object.expired()) return false;
+      if (file.is_blob != blobs || file.is_automatic != automatic ||
+          !file.object.expired())
+        return false;
       unused.push_back(file.number);
       if (sources != nullptr) sources->push_back(file.source);
       return true;

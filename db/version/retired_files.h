@@ -28,7 +28,8 @@ class RetiredFiles {
     std::weak_ptr<const void> object = {};
     // Null: the family was dropped before the file was finished.
     std::shared_ptr<const TableSource> source = nullptr;
-    int level = 0;  // Of a table.
+    int level = 0;              // Of a table.
+    bool is_automatic = false;  // Of a blob file.
   };
 
   // Returns the files of `old` that `edit` removes, or whose family it drops.
@@ -48,9 +49,11 @@ class RetiredFiles {
   uint64_t bytes() const;
   std::set<uint32_t> families() const;
 
-  // Returns each unused table, or each unused blob file, once.
+  // Returns each unused table, or each unused blob file that is `automatic` or
+  // not, once.
   std::vector<uint64_t> TakeUnused(
-      bool blobs, std::vector<std::shared_ptr<const TableSource>>* sources);
+      bool blobs, std::vector<std::shared_ptr<const TableSource>>* sources,
+      bool automatic = false);
 
  private:
   std::vector<File> removed_;

@@ -762,10 +762,10 @@ std::vector<uint64_t> VersionSet::TakeObsoleteTables(
   return rep_->retired.TakeUnused(/*blobs=*/false, sources);
 }
 
-std::vector<uint64_t> VersionSet::TakeObsoleteBlobFiles() {
+std::vector<uint64_t> VersionSet::TakeObsoleteBlobFiles(bool automatic) {
   MutexLock lock(rep_->mu);
   if (rep_->failed) return {};
-  return rep_->retired.TakeUnused(/*blobs=*/true, nullptr);
+  return rep_->retired.TakeUnused(/*blobs=*/true, nullptr, automatic);
 }
 
 std::vector<uint64_t> VersionSet::TakeObsoleteManifests() {

@@ -136,7 +136,7 @@ class VersionSet {
   std::vector<uint64_t> TakeObsoleteTables(
       std::vector<std::shared_ptr<const TableSource>>* sources = nullptr);
   // The same for blob files.
-  std::vector<uint64_t> TakeObsoleteBlobFiles();
+  std::vector<uint64_t> TakeObsoleteBlobFiles(bool automatic);
   // Returns the manifests that a newer one has replaced. Each is returned once.
   std::vector<uint64_t> TakeObsoleteManifests();
 

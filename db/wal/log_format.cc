@@ -22,7 +22,6 @@ constexpr size_t kMagicBytes = 8;
 constexpr size_t kVersionAt = 8;
 constexpr size_t kMinReaderAt = 10;
 constexpr size_t kLengthAt = 12;
-constexpr size_t kNumberAt = 16;
 constexpr size_t kIdHighAt = 24;
 constexpr size_t kIdLowAt = 32;
 constexpr size_t kBaseAt = 40;
@@ -31,7 +30,7 @@ constexpr size_t kAbandonedAt = 48;  // Only in a longer header.
 constexpr size_t kLongHeaderBytes = kLogHeaderBytes + 8;
 
 std::string_view Magic(LogKind kind) {
-  return kind == LogKind::kWal ? std::string_view("lissomwl", kMagicBytes)
+  return kind == LogKind::kWal ? kWalMagic
                                : std::string_view("lissommf", kMagicBytes);
 }
 
@@ -78,7 +77,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   EncodeFixed16(to + kVersionAt, kLogVersion);
   EncodeFixed16(to + kMinReaderAt, kLogVersion);
   EncodeFixed32(to + kLengthAt, static_cast<uint32_t>(out.bytes.size()));
-  EncodeFixed64(to + kNumberAt, header.number);
+  EncodeFixed64(to + kLogNumberOffset, header.number);
   EncodeFixed64(to + kIdHighAt, header.id.high);
   EncodeFixed64(to + kIdLowAt, header.id.low);
   EncodeFixed64(to + kBaseAt, header.base_sequence);
@@ -107,7 +106,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   }
   const size_t checked_bytes = out.length - kChecksumBytes;
   out.header = {.kind = kind,
-                .number = DecodeFixed64(from + kNumberAt),
+                .number = DecodeFixed64(from + kLogNumberOffset),
                 .id = {.high = DecodeFixed64(from + kIdHighAt),
                        .low = DecodeFixed64(from + kIdLowAt)},
                 .base_sequence = DecodeFixed64(from + kBaseAt)};
@@ -124,7 +123,7 @@ EncodedLogHeader EncodeLogHeader(const LogHeader& header) {
   }
   if (out.header.number != number) {
     return CorruptionError(
-        path, kNumberAt,
+        path, kLogNumberOffset,
         absl::StrCat("the header has file number ", out.header.number,
                      ", which does not match the file name"));
   }

@@ -79,6 +79,8 @@ struct LogRecord {
 // may write more. The checksum is always at the end.
 inline constexpr size_t kLogHeaderBytes = 56;
 inline constexpr size_t kMaxLogHeaderBytes = 4096;
+inline constexpr std::string_view kWalMagic = "lissomwl";
+inline constexpr size_t kLogNumberOffset = 16;
 
 struct EncodedLogHeader {
   std::string bytes;

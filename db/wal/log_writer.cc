@@ -384,6 +384,7 @@ absl::Status LogWriter::Close() {
 
 bool LogWriter::closed() const { return rep_->file == nullptr; }
 uint64_t LogWriter::size() const { return rep_->size; }
+uint64_t LogWriter::collected_size() const { return rep_->end_of_collected(); }
 uint64_t LogWriter::synced_size() const { return rep_->synced_size; }
 uint64_t LogWriter::chain_hash() const { return rep_->written_chain; }
 const LogHeader& LogWriter::header() const { return rep_->header; }

@@ -71,7 +71,8 @@ class LogWriter {
   bool closed() const;  // Has Close succeeded?
 
   uint64_t size() const;  // Bytes written: the offset of the next record.
-  uint64_t synced_size() const;  // Bytes known to be durable.
+  uint64_t collected_size() const;  // The same with the collected records.
+  uint64_t synced_size() const;     // Bytes known to be durable.
   // A hash of all records written, in their order. LogReader::chain_hash must
   // be the same after the last record.
   uint64_t chain_hash() const;

@@ -33,6 +33,42 @@ WriteLogs::WriteLogs(Executor& executor, const FileLock* lock,
       durable_(mark_),
       may_overlap_(log_->MayAppendDuringSync()) {}
 
+// Requires: the batch is the last collected record, whose payload is its end.
+void WriteLogs::NoteValues(SequenceNumber first, std::string_view batch,
+                           std::string_view large_value) {
+  // A check of the WAL needs each record in memory.
+  constexpr size_t kMaxRecordBytes = size_t{64} << 20;
+  const size_t bytes = batch.size() + large_value.size();
+  if (bytes > kMaxRecordBytes ||
+      bytes < CountInBatch(batch) * kMinAverageOfSeparated) {
+    return;
+  }
+  // Without memory, the flush copies the values.
+  Quietly([&] {
+    if (values_ == nullptr) values_ = std::make_shared<LoggedValues>(first);
+    const uint64_t begin = log_->collected_size() - bytes;
+    if (!large_value.empty()) return values_->Add(first, begin + batch.size());
+    AnyEntry(batch, [&, sequence = first](const BatchEntry& entry) mutable {
+      if (entry.kind == EntryKind::kPut &&
+          entry.value.size() >= kMinAutomaticValue) {
+        values_->Add(sequence, begin + static_cast<uint64_t>(
+                                           entry.value.data() - batch.data()));
+      }
+      if (entry.kind != EntryKind::kLogData) ++sequence;
+      return false;
+    });
+  });
+}
+
+std::shared_ptr<const LoggedValues> WriteLogs::TakeValues() {
+  if (values_ != nullptr) {
+    values_->log = {.number = log_->header().number,
+                    .size = log_->size(),
+                    .id = log_->header().id};
+  }
+  return std::move(values_);
+}
+
 absl::Status WriteLogs::WriteMarker(SequenceNumber first,
                                     std::string_view batch) {
   Add(first, batch);
@@ -82,6 +118,7 @@ void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
   log_.swap(log);
   header_bytes_ = log_->size();
   marks_end_ = 0;
+  values_.reset();
   current_bytes_.store(log_->size(), std::memory_order_release);
   may_overlap_ = log_->MayAppendDuringSync();
 }

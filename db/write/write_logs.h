@@ -36,6 +36,7 @@
 #include "db/metrics/metrics_recorder.h"
 #include "db/wal/log_format.h"
 #include "db/wal/log_writer.h"
+#include "db/wal/logged_values.h"
 #include "lissom/executor.h"
 #include "lissom/file_system.h"
 #include "table/format/internal_key.h"
@@ -70,7 +71,12 @@ class WriteLogs {
                .skipped = std::exchange(skipped_, 0),
                .payload_end = large_value},
               mark_);
+    if (batch.size() + large_value.size() >= kMinAutomaticValue) [[unlikely]]
+      NoteValues(first, batch, large_value);
   }
+  // Returns where the large values of the current log are, or null if it has
+  // none. Requires: it gets no more records.
+  std::shared_ptr<const LoggedValues> TakeValues();
   // Appends the collected records to the current log, and counts the write.
   absl::Status Write();
   // Appends a record that no user has written. The metrics do not count it.
@@ -122,6 +128,8 @@ class WriteLogs {
  private:
   void SwapCurrent(std::shared_ptr<LogWriter>& log)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
+  void NoteValues(SequenceNumber first, std::string_view batch,
+                  std::string_view large_value);
   void TakeMark() ABSL_LOCKS_EXCLUDED(mu_);
   // Waits until no thread syncs, or `is_done` returns true.
   void AwaitTurn(absl::FunctionRef<bool()> is_done)
@@ -148,6 +156,7 @@ class WriteLogs {
   // durable_, as the leader has last read it. It is shared like log_.
   SyncMark mark_;
   uint64_t skipped_ = 0;  // Sequences after the last record. For the leader.
+  std::shared_ptr<LoggedValues> values_;   // Of log_, or null. For the leader.
   std::atomic<bool> has_new_mark_{false};  // Changes under mu_.
 
   // The size of log_, which only the leader sets. Release after an append,

@@ -117,6 +117,10 @@ class WritePath final : private GroupCommitter {
   // Ends the log before another one follows it: if the last sequences are in no
   // log, it writes a record that says so. Latches a failure.
   absl::Status EndLog();
+  // As in WriteLogs. Requires: SwitchTo follows, or the log has no record.
+  std::shared_ptr<const LoggedValues> TakeLoggedValues() {
+    return logs_.TakeValues();
+  }
   // Later writes go to this log, and those of the default column family to this
   // memtable, which may be the same as before. The old log is kept until
   // ReleaseLogsBelow releases it, because a later sync must include it.

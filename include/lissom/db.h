@@ -102,7 +102,8 @@ struct LiveTable {
   uint64_t smallest_sequence = 0;
   uint64_t largest_sequence = 0;  // The largest sequence number of its entries.
   // The blob files that hold values of this table (min_blob_size). Several
-  // tables may refer to the same file.
+  // tables may refer to the same file. The names of automatic ones end with
+  // ".sst", and the others with ".blob".
   std::vector<std::string> blob_files = {};
   uint64_t blob_bytes = 0;  // The size of its values in these files.
 };

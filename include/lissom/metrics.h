@@ -260,12 +260,17 @@ struct Metrics {
   uint64_t paused_families = 0;
 
   // --- Blob files (min_blob_size). The figures for tables do not include them.
-  uint64_t blob_bytes_written = 0;  // Written by flushes and compactions.
-  uint64_t blob_bytes_read = 0;     // Read from files, also by compactions.
-  uint64_t blob_files = 0;          // Gauge: the number of live blob files.
-  uint64_t blob_file_bytes = 0;     // Gauge: their size.
+  // Written by flushes and compactions. A WAL that becomes a blob file is not
+  // written again, and does not count.
+  uint64_t blob_bytes_written = 0;
+  uint64_t blob_bytes_read = 0;  // Read from files, also by compactions.
+  uint64_t blob_files = 0;       // Gauge: the number of live blob files.
+  uint64_t blob_file_bytes = 0;  // Gauge: their size.
   // Gauge: the bytes of their values to which no table refers.
   uint64_t dead_blob_bytes = 0;
+  // Gauge: how many of the blob files are automatic, and so named like tables.
+  uint64_t automatic_blob_files = 0;
+  uint64_t automatic_blob_file_bytes = 0;  // Gauge: their size.
 
   // Values that a compaction did not pass to its filter, because they are
   // visible to a snapshot. They are counted when the compaction's result is

@@ -453,13 +453,17 @@ struct ColumnFamilyOptions {
   // Flushes and compactions store values of at least this size in blob files
   // instead of SSTables, so that later compactions need not rewrite them
   // (docs/large-values.md). The range is 16 bytes to 1 GiB; with 0, all values
-  // stay in tables.
+  // stay in tables. With kAutoBlobSize, flushes choose blob files for values of
+  // 1,000 bytes or more that do not compress, unless scans or CompactRange make
+  // tables the better place.
   //
   // A scan reads each value from its blob file separately. Unless
   // allow_unprepared_value is set, it asks the kernel to read ahead up to 32
   // values or 1 MiB for each table. readahead_size applies only to tables, not
   // to blob files.
-  size_t min_blob_size = 0;
+  size_t min_blob_size = kAutoBlobSize;
+  // The default of min_blob_size, whose text is "auto".
+  static constexpr size_t kAutoBlobSize = SIZE_MAX;
 
   // --- Compactions.
 

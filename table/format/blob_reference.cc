@@ -7,6 +7,22 @@
 #include "util/coding.h"
 
 namespace lissom {
+namespace {
+
+bool ReadKindAndNumber(Decoder& in, BlobFileInfo& file) {
+  if (!in.ReadVarint64(&file.number)) return false;
+  if (file.number != 0) return true;
+  uint64_t kind = 0;
+  if (!in.ReadVarint64(&kind) || kind == 0 ||
+      kind > static_cast<uint8_t>(BlobKind::kAdopted)) {
+    return false;
+  }
+  file.kind = static_cast<BlobKind>(kind);
+  return (!file.is_adopted() || in.ReadVarint32(&file.value_bytes)) &&
+         in.ReadVarint64(&file.number);
+}
+
+}  // namespace
 
 bool BlobReference::HasValidSizes() const {
   return stored_size > 0 && stored_size <= size &&
@@ -16,19 +32,25 @@ bool BlobReference::HasValidSizes() const {
 void BlobReference::AppendTo(std::string* to) const {
   AppendVarint64(to, file);
   AppendVarint64(to, offset);
-  AppendVarint64(to, stored_size);
+  AppendVarint64(to, checksum.has_value() ? 0 : stored_size);
   AppendVarint64(to, size);
-  if (expiry != 0) AppendFixed64(to, expiry);
+  if (checksum.has_value() || expiry != 0)
+    AppendFixed64(to, checksum.value_or(expiry));
 }
 
 bool BlobReference::Decode(std::string_view bytes) {
   Decoder in(bytes);
   expiry = 0;
+  checksum.reset();
   if (!in.ReadVarint64(&file) || !in.ReadVarint64(&offset) ||
-      !in.ReadVarint32(&stored_size) || !in.ReadVarint32(&size) || file == 0 ||
-      !HasValidSizes()) {
+      !in.ReadVarint32(&stored_size) || !in.ReadVarint32(&size) || file == 0) {
     return false;
   }
+  if (stored_size == 0) {
+    stored_size = size;
+    return HasValidSizes() && in.ReadFixed64(&checksum.emplace()) && in.empty();
+  }
+  if (!HasValidSizes()) return false;
   return in.empty() || (in.ReadFixed64(&expiry) && expiry != 0 && in.empty());
 }
 
@@ -63,6 +85,11 @@ uint64_t BlobBytesIn(std::span<const BlobUse> uses,
 
 void AppendBlobUses(std::span<const BlobUse> uses, std::string* to) {
   for (const BlobUse& use : uses) {
+    if (use.file.is_automatic()) {
+      AppendVarint64(to, 0);  // No file has this number.
+      AppendVarint64(to, static_cast<uint8_t>(use.file.kind));
+      if (use.file.is_adopted()) AppendVarint64(to, use.file.value_bytes);
+    }
     AppendVarint64(to, use.file.number);
     AppendVarint64(to, use.file.size);
     AppendFixed64(to, use.file.id.high);
@@ -77,7 +104,7 @@ bool DecodeBlobUses(std::string_view bytes, std::vector<BlobUse>* uses) {
   do {
     BlobUse use;
     BlobFileInfo& file = use.file;
-    if (!in.ReadVarint64(&file.number) || !in.ReadVarint64(&file.size) ||
+    if (!ReadKindAndNumber(in, file) || !in.ReadVarint64(&file.size) ||
         !in.ReadFixed64(&file.id.high) || !in.ReadFixed64(&file.id.low) ||
         !in.ReadVarint64(&use.bytes) ||
         file.number <= (uses->empty() ? 0 : uses->back().file.number) ||

@@ -3,6 +3,9 @@
 // The value of a kBlobReference entry is a BlobReference:
 //
 //   file, offset, stored size, size (varints)   [expiry (fixed64)]
+//   file, offset, 0, size (varints)             checksum (fixed64)
+//
+// The second form is for a value in an adopted WAL.
 //
 // A table lists the files that its references name, in its properties and in
 // the manifest. No other list of blob files is stored.
@@ -10,6 +13,7 @@
 #define LISSOM_TABLE_FORMAT_BLOB_REFERENCE_H_
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -33,8 +37,12 @@ struct BlobReference {
   uint32_t stored_size = 0;
   uint32_t size = 0;      // Of the user's value.
   ExpiryTime expiry = 0;  // 0: the value was written without one.
+  // In an adopted WAL, the record is only the value, and this is its checksum.
+  std::optional<uint64_t> checksum = std::nullopt;
 
-  uint64_t record_bytes() const { return stored_size + kBlobFramingBytes; }
+  uint64_t record_bytes() const {
+    return checksum.has_value() ? size : stored_size + kBlobFramingBytes;
+  }
   bool is_compressed() const { return stored_size != size; }
   // Can a writer have made these sizes? If so, it is safe to allocate them.
   bool HasValidSizes() const;
@@ -44,16 +52,35 @@ struct BlobReference {
   bool Decode(std::string_view bytes);
 };
 
+// The last two kinds are *automatic*: the user has not asked for them. They are
+// named like tables, because programs for RocksDB expect no other data files.
+enum class BlobKind : uint8_t {
+  kRequested = 0,  // By min_blob_size.
+  kAutomatic = 1,  // It has the same format.
+  kAdopted = 2,    // A WAL that a flush has kept instead of copying its values.
+};
+
 // Identifies a finished blob file.
 struct BlobFileInfo {
   uint64_t number = 0;
   uint64_t size = 0;
   FileId id = {};
+  BlobKind kind = BlobKind::kRequested;
+  // Of an adopted WAL whose flush has referred to each of its changes: the
+  // bytes of these values. Otherwise 0.
+  uint32_t value_bytes = 0;
 
-  // Is the record within the file?
+  bool is_automatic() const { return kind != BlobKind::kRequested; }
+  bool is_adopted() const { return kind == BlobKind::kAdopted; }
+  // If tables refer to exactly so many of its bytes, it has nothing to erase.
+  uint64_t bytes_without_remains() const {
+    return is_adopted() ? value_bytes : size - kBlobHeaderBytes;
+  }
+  // Is the record within the file, and of its kind?
   bool Holds(const BlobReference& reference) const {
     return reference.offset >= kBlobHeaderBytes && reference.offset <= size &&
-           reference.record_bytes() <= size - reference.offset;
+           reference.record_bytes() <= size - reference.offset &&
+           reference.checksum.has_value() == is_adopted();
   }
   friend bool operator==(const BlobFileInfo&, const BlobFileInfo&) = default;
 };
