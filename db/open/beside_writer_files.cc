@@ -154,10 +154,10 @@ BesideWriterFiles::OpenForRead(const std::string& path,
         !IsMissingFile(file.status())) {
       return file;
     }
-    return WithDetail(absl::UnavailableError(absl::StrCat(
-                          path, ": the writer has removed this ",
-                          DataFileNoun(path), "; reopen the database")),
-                      {.kind = ErrorKind::kMissingFile, .file = path});
+    return WithDetail(
+        absl::UnavailableError(absl::StrCat(
+            path, ": the writer has removed this file; reopen the database")),
+        {.kind = ErrorKind::kMissingFile, .file = path});
   }
   if (context.kind == IoContext::Kind::kTable) {
     std::shared_ptr<const RandomAccessFile> table = *std::move(file);

@@ -15,9 +15,10 @@ std::string DataFile::PathIn(const std::string& directory) const {
 
 absl::Status DataFile::SizeError(const std::string& path,
                                  uint64_t found) const {
-  return CorruptionError(path, std::min(found, size),
-                         absl::StrCat("the ", DataFileNoun(path), " has ",
-                                      found, " bytes and should have ", size));
+  return CorruptionError(
+      path, std::min(found, size),
+      absl::StrCat("the ", DataFileNoun(path, is_blob), " has ", found,
+                   " bytes and should have ", size));
 }
 
 DataFile DataFileOf(const TableMetadata& table) {
@@ -49,14 +50,14 @@ std::vector<DataFile> DataFilesOf(
   return files;
 }
 
-const char* DataFileNoun(const std::string& path) {
-  return path.ends_with(".blob") ? "blob file" : "table";
+const char* DataFileNoun(const std::string& path, bool is_blob) {
+  return is_blob || path.ends_with(".blob") ? "blob file" : "table";
 }
 
-absl::Status GoneFileError(const std::string& path) {
+absl::Status GoneFileError(const std::string& path, bool is_blob) {
   return MissingFileError(
-      path, absl::StrCat("the manifest lists this ", DataFileNoun(path),
-                         ", but it is missing"));
+      path, absl::StrCat("the manifest lists this ",
+                         DataFileNoun(path, is_blob), ", but it is missing"));
 }
 
 }  // namespace lissom

@@ -41,11 +41,12 @@ DataFile DataFileOf(const BlobFileInfo& blob);
 std::vector<DataFile> DataFilesOf(
     std::span<const VersionEdit::NewTable> tables);
 
-// "table" or "blob file", according to the name.
-const char* DataFileNoun(const std::string& path);
+// "table" or "blob file", according to the name. That does not show an
+// automatic blob file, so a caller that has a DataFile passes its `is_blob`.
+const char* DataFileNoun(const std::string& path, bool is_blob = false);
 
 // kDataLoss (kMissingFile): the manifest names this data file, and it is gone.
-absl::Status GoneFileError(const std::string& path);
+absl::Status GoneFileError(const std::string& path, bool is_blob = false);
 
 }  // namespace lissom
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/blob_format.h"
 #include "db/data_files/file_origin.h"
 #include "db/data_files/table_check.h"
 #include "db/open/data_files.h"
@@ -35,16 +36,34 @@ absl::StatusOr<std::optional<std::string>> ReadEdge(FileSystem& files,
   return std::string(bytes).append(count - bytes.size(), '\0');
 }
 
+// The first bytes of a file, up to the end of the id of a log or blob file.
+constexpr size_t kBytesWithId = 40;
+
+FileId IdInHeader(std::string_view start) {
+  const char* const at =
+      start.data() + (start.starts_with(kBlobMagic) ? 8 : 24);
+  return {DecodeFixed64(at), DecodeFixed64(at + 8)};
+}
+
 // Only its end says what a table is, so a torn one may have any bytes.
 absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
                                              const std::string& path,
-                                             FileId& id) {
+                                             FoundFile& file) {
   constexpr std::string_view kRocksDb = "\xf7\xcf\xf4\x85\xb7\x41\xe2\x88";
   constexpr std::string_view kLevelDb = "\x57\xfb\x80\x8b\x24\x75\x47\xdb";
   // First, because the writer may finish the file at any moment.
   LISSOM_ASSIGN_OR_RETURN(const FileInfo mark,
                           files.GetFileInfo(WriterMarkFileName(path)));
   if (mark.type != FileInfo::Type::kAbsent) return FileEvidence::kWriter;
+  // An adopted WAL may end with a user's value, which may look like any table.
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::optional<std::string> start,
+      ReadEdge(files, path, kBytesWithId, /*at_end=*/false));
+  if (start.has_value() && BeginsLikeBlobFile(*start)) {
+    file.is_automatic_blob = true;
+    file.id = IdInHeader(*start);
+    return FileEvidence::kFormat;
+  }
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> end,
                           ReadEdge(files, path, 8, /*at_end=*/true));
   if (!end.has_value()) return FileEvidence::kForeign;
@@ -54,7 +73,7 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
   if (magic != "lissomtb") return FileEvidence::kNone;
   const absl::StatusOr<TableIdentity> table = ReadTableIdentity(files, path);
   if (table.ok() && table->properties.external) return FileEvidence::kWriter;
-  if (table.ok()) id = table->id;
+  if (table.ok()) file.id = table->id;
   if (table.ok() || absl::IsDataLoss(table.status()) ||
       absl::IsUnimplemented(table.status())) {
     return FileEvidence::kFormat;
@@ -65,8 +84,7 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
 absl::StatusOr<FileEvidence> EvidenceOfBytes(FileSystem& files,
                                              const std::string& path,
                                              FoundFile& file) {
-  if (file.type == FileType::kTable)
-    return EvidenceOfTable(files, path, file.id);
+  if (file.type == FileType::kTable) return EvidenceOfTable(files, path, file);
   return EvidenceOfHeader(files, path,
                           file.type == FileType::kBlob  ? "lissombl"
                           : file.type == FileType::kWal ? "lissomwl"
@@ -132,13 +150,13 @@ absl::StatusOr<FileEvidence> EvidenceOfHeader(FileSystem& files,
                                               const std::string& path,
                                               std::string_view magic,
                                               uint64_t number, FileId* id) {
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> start,
-                          ReadEdge(files, path, 40, /*at_end=*/false));
+  LISSOM_ASSIGN_OR_RETURN(
+      const std::optional<std::string> start,
+      ReadEdge(files, path, kBytesWithId, /*at_end=*/false));
   if (!start.has_value()) return FileEvidence::kForeign;
   const bool has_number = DecodeFixed64(start->data() + 16) == number;
   if (start->starts_with(magic)) {
-    const char* const at = start->data() + (magic == "lissombl" ? 8 : 24);
-    if (id != nullptr) *id = {DecodeFixed64(at), DecodeFixed64(at + 8)};
+    if (id != nullptr) *id = IdInHeader(*start);
     return has_number ? FileEvidence::kProof : FileEvidence::kFormat;
   }
   const bool is_torn =

@@ -48,6 +48,9 @@ struct FoundFile : ParsedFileName {
   bool is_needed = true;     // By the manifest that the caller has given.
   absl::Status unread = {};  // With an error here it must not be removed.
   FileId id = {};            // All zeros unless it was read from the file.
+  // It has the name of a table and the header of a blob file or a WAL. False
+  // if the manifest names it, because such a file is not read.
+  bool is_automatic_blob = false;
 };
 
 struct FoundFiles {

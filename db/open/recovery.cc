@@ -32,7 +32,8 @@ absl::Status CheckDataFiles(FileSystem& file_system,
     const DataFile& file = files[i];
     const std::string path = file.PathIn(directory);
     LISSOM_ASSIGN_OR_RETURN(const FileInfo info, file_system.GetFileInfo(path));
-    if (info.type == FileInfo::Type::kAbsent) return GoneFileError(path);
+    if (info.type == FileInfo::Type::kAbsent)
+      return GoneFileError(path, file.is_blob);
     if (info.type != FileInfo::Type::kFile || info.size != file.size) {
       return file.SizeError(path, info.size);
     }

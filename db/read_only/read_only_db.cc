@@ -498,7 +498,7 @@ absl::Status ReadOnlyDb::VerifyFiles() {
   LISSOM_ASSIGN_OR_RETURN(const ManifestState state, present_manifest());
   for (const DataFile& named : DataFilesOf(state.tables)) {
     if (gone.contains(named.number)) {
-      return GoneFileError(named.PathIn(source_->directory));
+      return GoneFileError(named.PathIn(source_->directory), named.is_blob);
     }
   }
   return absl::OkStatus();

@@ -102,7 +102,7 @@ absl::Status TableKeeper::KeepFile(const File& file,
   LISSOM_ASSIGN_OR_RETURN(const FileInfo info,
                           source.file_system->GetFileInfo(path));
   if (info.type == FileInfo::Type::kFile) return absl::OkStatus();
-  return GoneFileError(path);
+  return GoneFileError(path, data.is_blob);
 }
 
 }  // namespace lissom
