@@ -40,7 +40,7 @@ namespace {
 
 // The numbers of the files of a database, ascending.
 struct NumberedFiles {
-  std::vector<uint64_t> tables;
+  std::vector<uint64_t> tables;  // Including the automatic blob files.
   std::vector<uint64_t> blobs;
   std::vector<uint64_t> logs;
   std::vector<uint64_t> manifests;
@@ -197,11 +197,7 @@ class Repairer {
     if (remains_.is_whole) LISSOM_RETURN_IF_ERROR(FollowManifest());
     TableSurvey survey(job_, remains_);
     if (!has_levels_ || LacksFiles() || lacks_ingestion_ || known.is_torn) {
-      // A blob file with a damaged header looks foreign, but is not gone.
-      std::vector<uint64_t> blobs = ByType(found_.foreign).blobs;
-      blobs.insert(blobs.end(), present_.blobs.begin(), present_.blobs.end());
-      std::sort(blobs.begin(), blobs.end());
-      LISSOM_RETURN_IF_ERROR(survey.Read(present_.tables, blobs));
+      LISSOM_RETURN_IF_ERROR(survey.Read(found_));
       // If files are gone or were ingested, and there are new ones, the
       // manifest may have lost its last edits.
       if (survey.HasUnlisted()) has_levels_ = false;
@@ -267,8 +263,9 @@ class Repairer {
 
   bool LacksFiles() const {
     for (const DataFile& file : DataFilesOf(remains_.state.tables)) {
-      const std::vector<uint64_t>& all =
-          file.is_blob ? present_.blobs : present_.tables;
+      const std::vector<uint64_t>& all = file.type_of_name() == FileType::kBlob
+                                             ? present_.blobs
+                                             : present_.tables;
       if (!std::binary_search(all.begin(), all.end(), file.number)) return true;
     }
     return !log_damage_.ok();

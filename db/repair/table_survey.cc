@@ -7,20 +7,24 @@
 #include "absl/strings/str_cat.h"
 #include "db/data_files/table_check.h"
 #include "db/filename.h"
+#include "db/open/data_files.h"
 #include "table/format/table_ends.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom {
 
-absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers,
-                               const std::vector<uint64_t>& blobs) {
-  for (const uint64_t number : numbers) {
-    Found& found = found_[number];
-    found.meta.number = number;
-    found.is_left_out = remains_.removed.contains(number);
-    found.damage = ReadTable(number, found);
-    if (!absl::IsDataLoss(found.damage)) LISSOM_RETURN_IF_ERROR(found.damage);
+absl::Status TableSurvey::Read(const FoundFiles& files) {
+  // A blob file with a corrupt header may look foreign, but is not gone.
+  for (const auto* some : {&files.own, &files.foreign}) {
+    for (const FoundFile& file : *some) names_.emplace(file.type, file.number);
+  }
+  for (const FoundFile& file : files.own) {
+    if (file.type != FileType::kTable || file.is_automatic_blob) continue;
+    Found& found = found_[file.number];
+    found.meta.number = file.number;
+    found.is_left_out = remains_.removed.contains(file.number);
+    found.damage = ReadTable(file.number, found);
   }
   for (const VersionEdit::NewTable& entry : remains_.state.tables) {
     const auto found = found_.find(entry.table.number);
@@ -30,9 +34,29 @@ absl::Status TableSurvey::Read(const std::vector<uint64_t>& numbers,
     if (entry.table.is_partial())
       NotePartial({entry.table.number, entry.table.steps, entry.table.entries});
   }
-  LeaveOutCompacted(blobs);
+  ForgetBlobFiles();
+  for (const auto& [number, found] : found_) {
+    if (!absl::IsDataLoss(found.damage)) LISSOM_RETURN_IF_ERROR(found.damage);
+  }
+  LeaveOutCompacted();
   LeaveOutLinksOfTrims();
   return absl::OkStatus();
+}
+
+// A file is no corrupt table if a table refers to it as an automatic blob file.
+void TableSurvey::ForgetBlobFiles() {
+  std::set<uint64_t> blobs;
+  const auto add_files_of = [&blobs](const TableMetadata& table) {
+    for (const BlobUse& use : table.blob_files) {
+      if (use.file.is_automatic()) blobs.insert(use.file.number);
+    }
+  };
+  for (const auto& entry : remains_.state.tables) add_files_of(entry.table);
+  for (const auto& [number, table] : found_) add_files_of(table.meta);
+  std::erase_if(found_, [&blobs](const auto& entry) {
+    const auto& [number, table] = entry;
+    return !table.damage.ok() && !table.is_listed && blobs.contains(number);
+  });
 }
 
 absl::Status TableSurvey::ReadTable(uint64_t number, Found& found) {
@@ -94,16 +118,17 @@ uint64_t TableSurvey::StepsIn(uint64_t table) const {
 }
 
 // Requires: all inputs exist.
-bool TableSurvey::HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs,
-                                   const std::vector<uint64_t>& blobs) const {
+bool TableSurvey::HasFreedBlobFile(const Inputs& inputs,
+                                   const Outputs& outputs) const {
   std::set<uint64_t> gone;
   for (const auto& [input, steps] : inputs) {
     // An earlier step may have freed the file. That does no harm if this step
     // has written its last table.
     if (steps > 0 && outputs.after.empty()) continue;
     for (const BlobUse& use : found_.at(input).meta.blob_files) {
-      if (!std::ranges::binary_search(blobs, use.file.number)) {
-        gone.insert(use.file.number);
+      const DataFile file = DataFileOf(use.file);
+      if (!names_.contains({file.type_of_name(), file.number})) {
+        gone.insert(file.number);
       }
     }
   }
@@ -115,7 +140,7 @@ bool TableSurvey::HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs,
   return !gone.empty();
 }
 
-void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
+void TableSurvey::LeaveOutCompacted() {
   const auto has_changed = [this](const Inputs::value_type& input) {
     const auto& [number, steps] = input;
     return !found_.contains(number) || remains_.removed.contains(number) ||
@@ -128,7 +153,7 @@ void TableSurvey::LeaveOutCompacted(const std::vector<uint64_t>& blobs) {
   for (auto& [inputs, outputs] : compactions_) {
     outputs.took_effect = std::ranges::any_of(inputs, has_changed) ||
                           std::ranges::any_of(outputs.numbers, was_installed) ||
-                          HasFreedBlobFile(inputs, outputs, blobs);
+                          HasFreedBlobFile(inputs, outputs);
     if (!outputs.took_effect) {
       for (const uint64_t number : outputs.numbers)
         found_.at(number).is_left_out = true;

@@ -23,10 +23,13 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/filename.h"
+#include "db/open/own_files.h"
 #include "db/repair/log_salvage.h"
 #include "db/repair/manifest_remains.h"
 #include "db/repair/repair_job.h"
@@ -39,10 +42,8 @@ class TableSurvey {
   TableSurvey(RepairJob& job, const ManifestRemains& remains)
       : job_(job), remains_(remains) {}
 
-  // Reads what the tables with these numbers say about themselves. `blobs` are
-  // the numbers of the blob files that exist, ascending.
-  absl::Status Read(const std::vector<uint64_t>& numbers,
-                    const std::vector<uint64_t>& blobs);
+  // Reads what the database's tables among `files` say about themselves.
+  absl::Status Read(const FoundFiles& files);
   // Does a table count that the manifest does not know?
   bool HasUnlisted() const;
 
@@ -80,9 +81,9 @@ class TableSurvey {
   void NotePartial(const PartialTable& table);
   uint64_t StepsIn(uint64_t table) const;
   absl::Status FindCompactedKeys(SavedTable& table);
-  bool HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs,
-                        const std::vector<uint64_t>& blobs) const;
-  void LeaveOutCompacted(const std::vector<uint64_t>& blobs);
+  bool HasFreedBlobFile(const Inputs& inputs, const Outputs& outputs) const;
+  void ForgetBlobFiles();
+  void LeaveOutCompacted();
   void LeaveOutLinksOfTrims();
   void LeaveOutHalfFlushes(const LogSalvage& logs);
   bool Fits(const Found& table) const;
@@ -91,6 +92,7 @@ class TableSurvey {
 
   RepairJob& job_;
   const ManifestRemains& remains_;
+  std::set<std::pair<FileType, uint64_t>> names_;  // Of all files that exist.
   std::map<uint64_t, Found> found_;
   std::map<Inputs, Outputs> compactions_;
   std::set<uint64_t> inputs_;                 // Of all of them.
