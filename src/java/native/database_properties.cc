@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "src/java/native/arguments.h"
 #include "src/java/native/fields.h"
+#include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/written.h"
 
@@ -54,6 +55,20 @@ uint64_t SumOfProperty(rocksdb_t* db, const char* name) {
     sum += number;
   }
   return sum;
+}
+
+// The levels include the automatic blob files, as in the lists of files.
+Metrics MetricsWithListedFiles(const rocksdb_t& db,
+                               const ColumnFamily& family) {
+  Metrics metrics = c::Check(db.db->GetMetrics(family));
+  if (metrics.automatic_blob_files == 0) return metrics;
+  for (LevelMetrics& level : metrics.levels) level.tables = level.bytes = 0;
+  for (const LiveTable& file : c::Check(c::ListSstFiles(db, &family))) {
+    LevelMetrics& level = metrics.levels[static_cast<size_t>(file.level)];
+    ++level.tables;
+    level.bytes += file.bytes;
+  }
+  return metrics;
 }
 
 // The figures of each level that has tables or had compactions, and their sums.
@@ -115,7 +130,7 @@ Fields MapProperty(rocksdb_t* db, rocksdb_column_family_handle_t* family,
   Fields fields;
   if (name == "rocksdb.cfstats") {
     const ColumnFamily& handle = db->HandleOf(family);
-    Pairs pairs = CompactionFigures(c::Check(db->db->GetMetrics(handle)));
+    Pairs pairs = CompactionFigures(MetricsWithListedFiles(*db, handle));
     const Pairs stalls =
         StallFigures(db->stalls->CountsOf(std::string(handle.name())));
     pairs.insert(pairs.end(), stalls.begin(), stalls.end());

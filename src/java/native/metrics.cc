@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "db/bindings.h"
 #include "src/java/native/fields.h"
+#include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 
@@ -55,12 +56,11 @@ const Natives kStatisticsNatives(
 
 Fields DescribeTables(rocksdb_t* database,
                       rocksdb_column_family_handle_t* family, bool of_all) {
-  const DB& db = *database->db;
   const ColumnFamily& its = database->HandleOf(family);
   Fields fields;
   AddFields(fields, its.name());
   for (const LiveTable& table :
-       c::Check(of_all ? db.GetLiveTables() : db.GetLiveTablesOf(its))) {
+       c::Check(c::ListSstFiles(*database, of_all ? nullptr : &its))) {
     AddFields(fields, table.file_name, table.bytes, table.smallest_sequence,
               table.largest_sequence, table.smallest_key, table.largest_key,
               table.entries, table.deletions, table.family, table.level);

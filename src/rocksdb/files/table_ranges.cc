@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "db/bindings.h"
+#include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/upkeep.h"
 #include "src/rocksdb/written.h"
@@ -19,13 +20,23 @@ namespace {
 
 using TablesByName = std::map<std::string, LiveTable>;
 
-TablesByName TablesOfFamily(const DB& db, const Family& family) {
+TablesByName IndexByName(std::vector<LiveTable> listed) {
   TablesByName tables;
-  for (LiveTable& table : Check(db.GetLiveTablesOf(family.handle))) {
+  for (LiveTable& table : listed) {
     const std::string name = table.file_name;
     tables.emplace(name, std::move(table));
   }
   return tables;
+}
+
+// Without automatic blob files, which are removed with their last table.
+TablesByName TablesOfFamily(const DB& db, const Family& family) {
+  return IndexByName(Check(db.GetLiveTablesOf(family.handle)));
+}
+
+// With automatic blob files, as programs see them.
+TablesByName SstFilesOfFamily(const rocksdb_t& handle, const Family& family) {
+  return IndexByName(Check(ListSstFiles(handle, &family.handle)));
 }
 
 // The smallest range that contains some tables. Both ends are inclusive.
@@ -151,7 +162,7 @@ void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
       output_level >= std::max<int>(its.options.num_levels, Metrics::kLevels)) {
     Reject(absl::StrCat("there is no output level ", output_level));
   }
-  const TablesByName before = TablesOfFamily(*handle.db, its);
+  const TablesByName before = SstFilesOfFamily(handle, its);
   const auto table_of = [&](const std::string& name) -> const LiveTable& {
     const auto found = before.find(name.substr(name.rfind('/') + 1));
     if (found != before.end()) return found->second;
@@ -170,7 +181,7 @@ void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
                       .family_id = its.handle.id()};
   report.inputs.clear();
   report.outputs.clear();
-  ReportChanges(handle.path, range, before, TablesOfFamily(*handle.db, its),
+  ReportChanges(handle.path, range, before, SstFilesOfFamily(handle, its),
                 report);
 }
 

@@ -1,6 +1,8 @@
 #include "src/rocksdb/metrics/live_files.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 
@@ -35,21 +37,88 @@ void ShowTimestamps(const Family& family, std::vector<LiveTable>& tables) {
 
 // The callers cannot return an error. There is one only in a database that is
 // closed or has no memory, whose other calls fail, too.
-std::vector<LiveTable> OrNoTables(
-    const rocksdb_t& handle, absl::StatusOr<std::vector<LiveTable>> found) {
+std::vector<LiveTable> SstFilesOrNone(const rocksdb_t& handle,
+                                      const ColumnFamily* of_family) {
   std::vector<LiveTable> tables =
-      std::move(found).value_or(std::vector<LiveTable>());
+      ListSstFiles(handle, of_family).value_or(std::vector<LiveTable>());
   for (const auto& family : handle.families.All()) {
     if (family->history != nullptr) ShowTimestamps(*family, tables);
   }
   return tables;
 }
 
+// Widens the entry of a blob file, so that it covers `table`.
+void CoverTable(const Comparator& order, const LiveTable& table,
+                LiveTable& file) {
+  file.level = std::max(file.level, table.level);
+  if (order.Compare(table.smallest_key, file.smallest_key) < 0) {
+    file.smallest_key = table.smallest_key;
+  }
+  if (order.Compare(table.largest_key, file.largest_key) > 0) {
+    file.largest_key = table.largest_key;
+  }
+  file.smallest_sequence =
+      std::min(file.smallest_sequence, table.smallest_sequence);
+  file.largest_sequence =
+      std::max(file.largest_sequence, table.largest_sequence);
+}
+
+// Returns the automatic blob files of `tables` by name, without their sizes.
+std::map<std::string, LiveTable> AutomaticFilesOf(
+    const rocksdb_t& handle, const std::vector<LiveTable>& tables) {
+  std::map<std::string, std::shared_ptr<const Comparator>> orders;
+  for (const auto& family : handle.families.All()) {
+    orders.emplace(family->handle.name(), family->comparator);
+  }
+  std::map<std::string, LiveTable> files;
+  for (const LiveTable& table : tables) {
+    for (const std::string& name : table.blob_files) {
+      if (!name.ends_with(".sst")) continue;
+      if (const auto found = files.find(name); found != files.end()) {
+        auto& order = orders[table.family];
+        // A read-only program need not open all families.
+        if (order == nullptr) order = BytewiseComparator();
+        CoverTable(*order, table, found->second);
+        continue;
+      }
+      files[name] = {.file_name = name,
+                     .family = table.family,
+                     .level = table.level,
+                     .smallest_key = table.smallest_key,
+                     .largest_key = table.largest_key,
+                     .smallest_sequence = table.smallest_sequence,
+                     .largest_sequence = table.largest_sequence};
+    }
+  }
+  return files;
+}
+
 }  // namespace
 
+absl::StatusOr<std::vector<LiveTable>> ListSstFiles(
+    const rocksdb_t& handle, const ColumnFamily* family) {
+  // A compaction may remove a file before its size is read, and then a new list
+  // no longer has it. But the writer may also have removed a file of a
+  // read-only database, which is listed with the size 0 in the end.
+  constexpr int kAttempts = 5;
+  for (int attempt = 1;; ++attempt) {
+    absl::StatusOr<std::vector<LiveTable>> tables =
+        family == nullptr ? handle.db->GetLiveTables()
+                          : handle.db->GetLiveTablesOf(*family);
+    if (!tables.ok()) return tables;
+    bool has_all_sizes = true;
+    for (auto& [name, file] : AutomaticFilesOf(handle, *tables)) {
+      const auto info = handle.files->GetFileInfo(handle.path + "/" + name);
+      file.bytes = info.ok() ? info->size : 0;
+      has_all_sizes = has_all_sizes && file.bytes != 0;
+      tables->push_back(std::move(file));
+    }
+    if (has_all_sizes || attempt == kAttempts) return tables;
+  }
+}
+
 const rocksdb_livefiles_t* Livefiles(rocksdb_t* handle) {
-  rocksdb_livefiles_t files = {
-      handle->path, OrNoTables(*handle, handle->db->GetLiveTables())};
+  rocksdb_livefiles_t files = {handle->path, SstFilesOrNone(*handle, nullptr)};
   // In this list RocksDB's names begin with a slash.
   for (LiveTable& table : files.tables) table.file_name.insert(0, "/");
   return new rocksdb_livefiles_t(std::move(files));
@@ -131,8 +200,7 @@ rocksdb_column_family_metadata_t* GetColumnFamilyMetadataCf(
     rocksdb_t* handle, rocksdb_column_family_handle_t* family) {
   const ColumnFamily& its = handle->HandleOf(family);
   rocksdb_column_family_metadata_t metadata = {
-      {handle->path, OrNoTables(*handle, handle->db->GetLiveTablesOf(its))},
-      std::string(its.name())};
+      {handle->path, SstFilesOrNone(*handle, &its)}, std::string(its.name())};
   return new rocksdb_column_family_metadata_t(std::move(metadata));
 }
 

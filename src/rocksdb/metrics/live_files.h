@@ -8,9 +8,22 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "lissom/db.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/settings.h"
+
+namespace lissom::rocksdb_c {
+
+// Returns the `.sst` files of a column family, or of all families if `family`
+// is null: first the SSTables, and then each automatic blob file once. Programs
+// copy and add up the listed files, so these must be among them. Such a file is
+// in the deepest level of the tables that refer to it, covers their keys and
+// sequence numbers, and has no entries. Cost: one stat call for each of them.
+absl::StatusOr<std::vector<LiveTable>> ListSstFiles(const rocksdb_t& handle,
+                                                    const ColumnFamily* family);
+
+}  // namespace lissom::rocksdb_c
 
 struct rocksdb_livefiles_t {
   const std::string& DirectoryOf(size_t index) const {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -34,6 +35,42 @@ std::string DatabaseStats(const Metrics& metrics) {
       static_cast<double>(metrics.wal_bytes) / kGigabyte);
 }
 
+// Programs see automatic blob files as tables.
+Metrics CountingAutomaticFilesAsTables(Metrics metrics) {
+  metrics.table_bytes += metrics.automatic_blob_file_bytes;
+  metrics.blob_files -= metrics.automatic_blob_files;
+  metrics.blob_file_bytes -= metrics.automatic_blob_file_bytes;
+  // This is only an upper bound while a family has both kinds of blob files.
+  metrics.dead_blob_bytes =
+      std::min(metrics.dead_blob_bytes, metrics.blob_file_bytes);
+  return metrics;
+}
+
+// Returns nullopt unless automatic blob files change the property.
+std::optional<uint64_t> NumberWithAutomaticFiles(const DB& db,
+                                                 const ColumnFamily& family,
+                                                 std::string_view name) {
+  constexpr std::string_view kTotal = "rocksdb.total-sst-files-size";
+  static constexpr std::pair<std::string_view, uint64_t Metrics::*> kFields[] =
+      {{kTotal, &Metrics::table_bytes},
+       {"rocksdb.live-sst-files-size", &Metrics::table_bytes},
+       {"rocksdb.num-blob-files", &Metrics::blob_files},
+       {"rocksdb.live-blob-file-size", &Metrics::blob_file_bytes},
+       {"rocksdb.live-blob-file-garbage-size", &Metrics::dead_blob_bytes}};
+  for (const auto& [its_name, field] : kFields) {
+    if (its_name != name) continue;
+    // One property costs less than all metrics.
+    if (db.GetIntProperty(family, "rocksdb.num-blob-files").value_or(0) == 0) {
+      break;
+    }
+    const absl::StatusOr<Metrics> metrics = db.GetMetrics(family);
+    if (!metrics.ok()) break;
+    return CountingAutomaticFilesAsTables(*metrics).*field +
+           (name == kTotal ? metrics->obsolete_bytes : 0);
+  }
+  return std::nullopt;
+}
+
 std::string BlobStats(const Metrics& metrics) {
   const uint64_t bytes = metrics.blob_file_bytes;
   const uint64_t live = bytes - std::min(bytes, metrics.dead_blob_bytes);
@@ -62,6 +99,10 @@ std::optional<uint64_t> NumberOfProperty(const rocksdb_t& handle,
   }
   if (name == "rocksdb.total-blob-file-size") {
     name = "rocksdb.live-blob-file-size";
+  }
+  if (const auto number =
+          NumberWithAutomaticFiles(*handle.db, family.handle, name)) {
+    return number;
   }
   const auto read = [&](std::string_view its_name) {
     const auto number = handle.db->GetIntProperty(family.handle, its_name);
@@ -108,7 +149,8 @@ char* PropertyValueCf(rocksdb_t* handle, rocksdb_column_family_handle_t* named,
     return statistics == nullptr ? nullptr : CopyText(statistics->Text());
   }
   if (wanted == "rocksdb.blob-stats") {
-    return CopyText(BlobStats(Check(handle->db->GetMetrics(family))));
+    return CopyText(BlobStats(
+        CountingAutomaticFilesAsTables(Check(handle->db->GetMetrics(family)))));
   }
   const bool has_both = wanted == "rocksdb.stats";
   std::string stats;
