@@ -34,11 +34,13 @@ class LoadRun {
   static constexpr uint64_t kSmallInputBytes = uint64_t{16} << 20;
   static constexpr size_t kFullBytes = size_t{32} << 20;
 
-  // False: the family uses blob files or lets values expire, which a run
-  // cannot.
+  // False: the family asks for blob files or lets values expire, which a run
+  // cannot provide. Automatic blob files would only save later rewrites.
   static bool Suits(const DB& db, const ColumnFamily& family) {
     const absl::StatusOr<ColumnFamilyOptions> options = db.GetOptions(family);
-    return options.ok() && options->min_blob_size == 0 &&
+    return options.ok() &&
+           (options->min_blob_size == 0 ||
+            options->min_blob_size == Options::kAutoBlobSize) &&
            options->expire_after == absl::ZeroDuration();
   }
 

@@ -69,6 +69,11 @@ absl::Status TableDump(Cli& cli, const TableFlags& flags) {
                             cli.ParseBytes("--prefix", *flags.range.prefix));
   }
   LineSink sink = Lines(cli);
+  // Scripts pass all `.sst` files of a database.
+  if (IsAutomaticBlobFile(*FileSystem::Posix(), flags.path)) {
+    return DumpBlobFile(*FileSystem::Posix(), flags.path,
+                        {.style = options.style}, sink);
+  }
   return DumpTable(*FileSystem::Posix(), flags.path, options, sink);
 }
 

@@ -214,6 +214,32 @@ void AddFileMode(Arguments verb, int& mode) {
       .ValueName("MODE");
 }
 
+absl::Status ReadFlagNumber(const std::string& text,
+                            std::optional<uint64_t>& number) {
+  uint64_t value = 0;
+  const char* const end = text.data() + text.size();
+  const auto parsed = std::from_chars(text.data(), end, value);
+  if (parsed.ec != std::errc() || parsed.ptr != end) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("'", Named(text), "' is not a number"));
+  }
+  number = value;
+  return absl::OkStatus();
+}
+
+void AddBlobSize(Arguments verb, std::optional<uint64_t>& size) {
+  verb.AddOptionCallback(
+          "--min-blob-size",
+          [&size](const std::string& text) {
+            if (text != "auto") return ReadFlagNumber(text, size);
+            size = Options::kAutoBlobSize;
+            return absl::OkStatus();
+          },
+          "Store values of at least this many bytes in blob files; 0: none; "
+          "auto: lissom chooses (default: as the database was last used).")
+      .ValueName("N");
+}
+
 }  // namespace
 
 ExitCode ExitCodeOf(const absl::Status& status) {
@@ -331,9 +357,7 @@ Arguments Cli::AddVerb(const VerbInfo& info,
         verb, "--bloom-bits", bloom_bits_,
         "Bloom filter bits per key in the tables that this command writes; 0: "
         "no filter (default: as the database was last used, or 10).");
-    AddNumber(verb, "--min-blob-size", min_blob_size_,
-              "Store values of at least this many bytes in blob files; 0: none "
-              "(default: as the database was last used).");
+    AddBlobSize(verb, min_blob_size_);
   }
   if (info.makes_files || info.tables || info.changes_keys)
     AddFileMode(verb, file_mode_);
@@ -450,9 +474,10 @@ absl::Status Cli::RunVerb() {
                                    " is more than ", kMaxBits));
   }
   const uint64_t apart = min_blob_size_.value_or(0);
-  if (apart != 0 && (apart < 16 || apart > uint64_t{1} << 30)) {
+  if (apart != 0 && apart != Options::kAutoBlobSize &&
+      (apart < 16 || apart > uint64_t{1} << 30)) {
     return UsageError(absl::StrCat("--min-blob-size: ", apart,
-                                   " is neither 0 nor from 16 bytes to 1 GiB"));
+                                   " is not auto, 0, or 16 bytes to 1 GiB"));
   }
   ReadStored();
   return run_();
@@ -511,7 +536,9 @@ void Cli::ReadStored() {
   if (!manifest.ok()) return;  // The verb will find out what is wrong.
   std::set<uint32_t> apart;
   for (const VersionEdit::NewTable& entry : manifest->tables) {
-    if (!entry.table.blob_files.empty()) apart.insert(entry.table.family);
+    for (const BlobUse& use : entry.table.blob_files) {
+      if (!use.file.is_automatic()) apart.insert(entry.table.family);
+    }
   }
   for (const VersionEdit::Family& family : manifest->families) {
     stored_[family.name] = {family.comparator, family.merge_operator,
@@ -553,7 +580,9 @@ std::optional<size_t> Cli::BlobSizeOf(const std::string& name) const {
   }
   if (const auto* const saved = SettingsOf(name)) return saved->min_blob_size;
   const auto stored = stored_.find(name);
-  if (stored == stored_.end() || !stored->second.has_blob_files) return 0;
+  if (stored == stored_.end() || !stored->second.has_blob_files) {
+    return Options::kAutoBlobSize;
+  }
   return std::nullopt;
 }
 
@@ -742,15 +771,7 @@ void AddNumber(Arguments verb, const std::string& flag,
   verb.AddOptionCallback(
           flag,
           [&number](const std::string& text) {
-            uint64_t value = 0;
-            const char* const end = text.data() + text.size();
-            const auto parsed = std::from_chars(text.data(), end, value);
-            if (parsed.ec != std::errc() || parsed.ptr != end) {
-              return absl::InvalidArgumentError(
-                  absl::StrCat("'", Named(text), "' is not a number"));
-            }
-            number = value;
-            return absl::OkStatus();
+            return ReadFlagNumber(text, number);
           },
           help)
       .ValueName("N");

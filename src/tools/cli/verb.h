@@ -210,8 +210,8 @@ class Cli {
   absl::Status ReadFamilyName();  // Applies --escapes to it.
   // The saved settings of a family, or those of SetOptionsIfNew. May be null.
   const ColumnFamilyOptions* SettingsOf(const std::string& name) const;
-  // Nullopt: the family has blob files, and neither the flag nor the file
-  // OPTIONS has its size.
+  // Nullopt: the family has blob files that are not automatic, and neither the
+  // flag nor the file OPTIONS has its size.
   std::optional<size_t> BlobSizeOf(const std::string& name) const;
   // Returns what the user can do about `status`, to be appended to its message.
   // The result may be empty.
@@ -232,7 +232,7 @@ class Cli {
   struct Stored {
     std::string comparator;
     std::string merge_operator;
-    bool has_blob_files = false;
+    bool has_blob_files = false;  // Automatic ones do not count.
   };
   std::map<std::string, Stored> stored_;
   std::optional<Options> saved_;

@@ -1,5 +1,6 @@
 #include "src/tools/inspect/blob_dump.h"
 
+#include <cstdint>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -15,12 +16,14 @@ namespace {
 std::string BlobHeaderLine(const std::string& path, const BlobFileInfo& info,
                            const DumpStyle& style) {
   if (!style.json) {
-    return absl::StrCat(path, ": blob file, ", info.size, " bytes, id ",
-                        Shown(info.id));
+    return absl::StrCat(path, ": blob file",
+                        info.is_adopted() ? " (an adopted WAL), " : ", ",
+                        info.size, " bytes, id ", Shown(info.id));
   }
   JsonLine line;
   line.Add("type", "blob_file").Add("path", path).Add("bytes", info.size);
   line.Add("id", Shown(info.id));
+  if (info.is_adopted()) line.Add("kind", "adopted");
   return std::move(line).Finish();
 }
 
@@ -40,6 +43,15 @@ std::string BlobRecordLine(const BlobReference& record, std::string_view value,
 
 }  // namespace
 
+bool IsAutomaticBlobFile(FileSystem& files, const std::string& path) {
+  constexpr IoContext kIo = {.kind = IoContext::Kind::kTable};
+  if (!path.ends_with(".sst") || !CheckIsFile(files, path, "a table").ok()) {
+    return false;
+  }
+  const auto file = files.OpenForRead(path, kIo);
+  return file.ok() && ReadBlobFileInfo(**file, path, kIo).ok();
+}
+
 absl::Status DumpBlobFile(FileSystem& files, const std::string& path,
                           const BlobDumpOptions& options, LineSink& sink) {
   constexpr IoContext kIo = {.kind = IoContext::Kind::kTable};
@@ -48,12 +60,21 @@ absl::Status DumpBlobFile(FileSystem& files, const std::string& path,
                           files.OpenForRead(path, kIo));
   LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo info,
                           ReadBlobFileInfo(*file, path, kIo));
+  // Its unused end would look like corruption.
+  if (info.is_adopted() && path.ends_with(".log")) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, ": is a WAL file, not a blob file"));
+  }
   sink(BlobHeaderLine(path, info, options.style));
   if (!options.style.json) sink("records: offset, bytes, raw bytes");
   std::string raw;
   const absl::Status status = CheckBlobFile(
       {.file = *file, .path = path, .info = info}, nullptr,
-      [&](const BlobReference& record, std::string_view value) -> absl::Status {
+      [&](BlobReference record, std::string_view value) -> absl::Status {
+        if (info.is_adopted()) {
+          record.size = record.stored_size =
+              static_cast<uint32_t>(value.size());
+        }
         if (record.is_compressed()) {
           raw.resize(record.size);
           LISSOM_RETURN_IF_ERROR(InflateBlob(path, record, value, raw.data()));

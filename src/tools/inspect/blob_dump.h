@@ -2,6 +2,8 @@
 // each record. It verifies all checksums, and needs only the file. The keys of
 // the values are in the tables that refer to it.
 //
+// The records of an adopted WAL are log records, which DumpWal can decode.
+//
 // Only the sizes of a record say where the next one begins. So the dump ends at
 // the first damaged record.
 #ifndef LISSOM_SRC_TOOLS_INSPECT_BLOB_DUMP_H_
@@ -20,8 +22,12 @@ struct BlobDumpOptions {
   bool values = false;  // Show each value, too.
 };
 
-// kDataLoss: the first flaw. kInvalidArgument: there is no such file.
-// kUnimplemented: a newer format.
+// Returns true if the file is named like a table, but has the intact header of
+// a blob file or a WAL.
+bool IsAutomaticBlobFile(FileSystem& files, const std::string& path);
+
+// kDataLoss: the first flaw. kInvalidArgument: there is no such file, or it is
+// a WAL that is not adopted. kUnimplemented: a newer format.
 absl::Status DumpBlobFile(FileSystem& files, const std::string& path,
                           const BlobDumpOptions& options, LineSink& sink);
 

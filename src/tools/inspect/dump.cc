@@ -67,12 +67,19 @@ ExpiryTime TakeExpiry(EntryKind kind, std::string_view* value) {
 
 std::string Shown(const BlobUse& use) {
   return absl::StrCat("blob file ", use.file.number, ", ", use.bytes, " of ",
-                      use.file.size, " bytes, id ", Shown(use.file.id));
+                      use.file.size, " bytes, ",
+                      use.file.is_adopted()     ? "adopted WAL, "
+                      : use.file.is_automatic() ? "automatic, "
+                                                : "",
+                      "id ", Shown(use.file.id));
 }
 
 std::string BlobUseJson(JsonLine line, const BlobUse& use) {
   line.Add("blob_file", use.file.number).Add("bytes", use.file.size);
   line.Add("used_bytes", use.bytes).Add("id", Shown(use.file.id));
+  if (use.file.is_automatic()) {
+    line.Add("kind", use.file.is_adopted() ? "adopted" : "automatic");
+  }
   return std::move(line).Finish();
 }
 

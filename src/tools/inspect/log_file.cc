@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/blob_format.h"
 #include "db/filename.h"
 #include "src/tools/inspect/dump.h"
 #include "util/coding.h"
@@ -28,6 +29,14 @@ absl::StatusOr<uint64_t> NumberInHeader(FileSystem& files,
       file->Read(0, head.size(), head.data(), LogIoContext(kind)));
   if (bytes.size() < kNumberEnd) return 0;
   return DecodeFixed64(bytes.data() + kNumberAt);
+}
+
+bool IsAdoptedWal(FileSystem& files, const std::string& path) {
+  const IoContext io = LogIoContext(LogKind::kWal);
+  const auto file = files.OpenForRead(path, io);
+  if (!file.ok()) return false;
+  const absl::StatusOr<BlobFileInfo> info = ReadBlobFileInfo(**file, path, io);
+  return info.ok() && info->is_adopted();
 }
 
 }  // namespace
@@ -58,7 +67,9 @@ absl::StatusOr<OpenedLog> OpenLog(FileSystem& files, const std::string& path,
   uint64_t number = 0;
   if (name.has_value() && name->type == type) {
     number = name->number;
-  } else if (name.has_value()) {
+  } else if (name.has_value() &&
+             !(kind == LogKind::kWal && name->type == FileType::kTable &&
+               IsAdoptedWal(files, path))) {
     return absl::InvalidArgumentError(
         absl::StrCat(path, ": is not ", noun, " by its name"));
   } else {

@@ -93,9 +93,12 @@ uint64_t Scaled(uint64_t value, double factor) {
 // metadata says it, so this reads the first records of some of the files, about
 // `max_bytes` in all. The bytes of references are subtracted, because tables
 // count them as values. Errors are left to the reads of the database.
+// Automatic blob files are skipped, because their values do not compress.
 double BlobCompressionRatio(const FamilyFiles& stored,
                             std::vector<DataFile> all, uint64_t max_bytes) {
-  std::erase_if(all, [](const DataFile& file) { return !file.is_blob; });
+  std::erase_if(all, [](const DataFile& file) {
+    return !file.is_blob || file.is_automatic;
+  });
   constexpr uint64_t kBytesOfFile = uint64_t{1} << 20;
   const size_t step = all.size() / (max_bytes / kBytesOfFile + 1) + 1;
   double values = 0;  // Both are scaled to the sizes of the files.
@@ -211,8 +214,13 @@ absl::StatusOr<LiveData> MeasureLiveData(DB& db, const ColumnFamily& family,
   for (const NewTable& entry : tables) {
     const TableMetadata& table = entry.table;
     used_bytes += table.size + table.blob_bytes;
-    raw_bytes += table.raw_key_bytes + table.raw_value_bytes +
-                 Scaled(table.blob_bytes, ratio);
+    uint64_t automatic = 0;
+    for (const BlobUse& use : table.blob_files) {
+      if (use.file.is_automatic()) automatic += use.bytes;
+    }
+    automatic = std::min(automatic, table.blob_bytes);
+    raw_bytes += table.raw_key_bytes + table.raw_value_bytes + automatic +
+                 Scaled(table.blob_bytes - automatic, ratio);
   }
   const double file_share = raw_bytes == 0 ? 0
                                            : static_cast<double>(used_bytes) /
