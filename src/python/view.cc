@@ -117,8 +117,8 @@ Options WithExplicitExpiry(Options given, PyObject* text, PyObject* families) {
 }
 
 // The engine takes the saved value for an option that has its default, even if
-// the program has named it, as in min_blob_size=0. Then the database is opened
-// once with all options spelled out, which saves them.
+// the program has named it, as in min_blob_size="auto". Then the database is
+// opened once with all options spelled out, which saves them.
 std::shared_ptr<Store> OpenWriter(const std::string& path, PyObject* text,
                                   PyObject* families, PyObject* no_create) {
   Options given = WithExplicitExpiry(OptionsOf(text, families), text, families);

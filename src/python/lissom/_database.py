@@ -201,10 +201,11 @@ class Family(ReaderWriter):
         now = _options.from_text(self._options_text(""))
         wanted = _options.from_text(
             self._options_text(_options.to_text(options)))
-        # A size that is "auto" may have any value.
+        # A memory size that is "auto" may have any value.
         changes = {name: wanted[name] for name in given
                    if wanted.get(name) != now.get(name)
-                   and (wanted[name] != "auto" or name == "compression")}
+                   and (wanted[name] != "auto"
+                        or name in ("compression", "min_blob_size"))}
         if self._origin.read_only:  # Only these two change what it reads.
             changes = {name: value for name, value in changes.items()
                        if name in ("comparator", "merge_operator")}

@@ -351,6 +351,29 @@ class OptionsTest(WithDatabase):
         self.assertIn("min_blob_size = 100\n", saved)
         self.assertIn("block_size = 4 KiB\n", saved.partition("[")[0])
 
+    def test_automatic_blob_files_can_be_turned_off_and_on(self) -> None:
+        def new_files() -> float:
+            before = self.db.metrics()["automatic_blob_files"]
+            for _ in range(100):
+                self.db[os.urandom(8)] = os.urandom(8000)
+            self.db.flush()
+            return self.db.metrics()["automatic_blob_files"] - before
+
+        self.assertEqual(new_files(), 1)
+        self.assertGreater(self.db.metrics()["automatic_blob_file_bytes"],
+                           800_000)
+        self.reopen(min_blob_size=0)
+        self.reopen()
+        self.assertEqual(new_files(), 0)
+        self.reopen(min_blob_size="auto")
+        self.assertEqual(new_files(), 1)
+
+    def test_a_family_can_return_to_automatic_blob_files(self) -> None:
+        self.db.family("f", create=True, min_blob_size=100)
+        self.db.family("f", min_blob_size="auto")
+        self.reopen()
+        self.assertNotIn("min_blob_size = 100", Path("db/OPTIONS").read_text())
+
     def test_auto_compression_and_mapped_tables_can_be_set(self) -> None:
         self.reopen(compression=["none", "auto"], map_tables=True)
         saved = Path("db/OPTIONS").read_text()
