@@ -10,6 +10,7 @@
 #include "lissom/status.h"
 #include "src/distributed/cluster/backup/backup_part.h"
 #include "src/distributed/cluster/controller/relocation.h"
+#include "src/distributed/cluster/store/database_options.h"
 #include "src/distributed/cluster/store/outside_change.h"
 #include "src/distributed/member/alarm_log.h"
 #include "src/distributed/member/alarms.h"
@@ -34,7 +35,7 @@ namespace {
 // database, so that a refused start leaves no files behind.
 absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
                                                  bool rejoins) {
-  Options db = options.db;
+  Options db = cluster::WithoutAutomaticBlobFiles(options.db);
   db.create_if_missing = false;
   if (db.clock == nullptr) db.clock = options.clock;
   // Members of one process must go on when the disks of others hang.

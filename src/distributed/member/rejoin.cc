@@ -14,6 +14,7 @@
 #include "lissom/status.h"
 #include "src/distributed/cluster/controller/relocation.h"
 #include "src/distributed/cluster/map/map_bytes.h"
+#include "src/distributed/cluster/store/database_options.h"
 #include "src/distributed/cluster/store/stored_map.h"
 #include "util/paths.h"
 #include "util/status_macros.h"
@@ -236,7 +237,7 @@ absl::Status SyncParent(FileSystem& files, const std::string& path) {
 absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
                                                  const std::string& directory,
                                                  decltype(&DB::Open) open) {
-  Options db = options.db;
+  Options db = cluster::WithoutAutomaticBlobFiles(options.db);
   db.create_if_missing = false;
   db.info_log = nullptr;  // That log belongs to the new directory.
   absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);

@@ -19,6 +19,7 @@
 #include "src/distributed/cluster/map/map_bytes.h"
 #include "src/distributed/cluster/restore/merge_sources.h"
 #include "src/distributed/cluster/restore/source_damage.h"
+#include "src/distributed/cluster/store/database_options.h"
 #include "src/distributed/cluster/store/outside_change.h"
 #include "src/distributed/cluster/store/store.h"
 #include "src/distributed/cluster/store/stored_keys.h"
@@ -236,7 +237,7 @@ absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
                           CheckTargetIsEmpty(plan, target));
   LISSOM_RETURN_IF_ERROR(CheckLossIsAccepted(plan, target, *counts));
   const Map map = CreateRestoredCluster(plan, target);
-  Options options = target.db;
+  Options options = WithoutAutomaticBlobFiles(target.db);
   options.create_if_missing = true;
   options.error_if_exists = true;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,

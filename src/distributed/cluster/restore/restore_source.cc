@@ -185,6 +185,7 @@ Options OptionsOfSource(std::shared_ptr<FileSystem> files) {
   options.file_system = std::move(files);
   options.block_cache_size = size_t{8} << 20;
   options.max_open_files = 64;
+  options.min_blob_size = 0;
   return options;
 }
 

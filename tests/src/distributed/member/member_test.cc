@@ -56,6 +56,20 @@ TEST(Member, AServerOfOneKeepsItsKeysAtAnotherAddress) {
   EXPECT_THAT(member->MissingLinks(), IsEmpty());
 }
 
+TEST(Member, ItsDatabaseHasNoAutomaticBlobFiles) {
+  const Directory directory("127.0.0.1:0");
+  const std::unique_ptr<Member> member = directory.Open();
+  ASSERT_NE(member, nullptr);
+  ASSERT_OK(member->Close());
+  const auto file =
+      directory.options.db.file_system->OpenForRead("/db/OPTIONS", {});
+  ASSERT_OK(file);
+  std::string scratch(size_t{16} << 10, '\0');
+  const auto text = (*file)->Read(0, scratch.size(), scratch.data(), {});
+  ASSERT_OK(text);
+  EXPECT_THAT(std::string(*text), HasSubstr("min_blob_size = 0\n"));
+}
+
 TEST(Member, ADirectoryIsOpenedOnce) {
   const Directory directory("127.0.0.1:0");
   const std::unique_ptr<Member> first = directory.Open();
