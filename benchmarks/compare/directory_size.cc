@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <filesystem>
+#include <set>
 #include <stop_token>
 #include <system_error>
 #include <utility>
@@ -13,6 +14,7 @@ namespace lissom::bench {
 
 DirectorySize SizeOfDirectory(const std::string& path) {
   DirectorySize size;
+  std::set<ino_t> seen;
   std::error_code error;
   std::filesystem::recursive_directory_iterator entry(path, error);
   for (; !error && entry != std::filesystem::recursive_directory_iterator();
@@ -22,8 +24,10 @@ DirectorySize SizeOfDirectory(const std::string& path) {
       continue;
     }
     const auto bytes = static_cast<uint64_t>(file.st_size);
-    size.file_bytes += bytes;
     if (entry->path().extension() == ".sst") size.table_bytes += bytes;
+    // A WAL that a flush adopts has two names for a moment.
+    if (!seen.insert(file.st_ino).second && file.st_nlink > 1) continue;
+    size.file_bytes += bytes;
     size.allocated_bytes += static_cast<uint64_t>(file.st_blocks) * 512;
   }
   return size;

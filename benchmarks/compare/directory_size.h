@@ -10,13 +10,14 @@ namespace lissom::bench {
 
 struct DirectorySize {
   uint64_t file_bytes = 0;  // The lengths of all files, also in subdirectories.
-  uint64_t table_bytes = 0;  // The part of them that is in tables.
+  // The part of them that is in tables and automatic blob files.
+  uint64_t table_bytes = 0;
   // What du shows: with the space that is allocated behind the ends of files.
   uint64_t allocated_bytes = 0;
 };
 
-// Files that go while they are counted are left out. A missing directory has
-// the size 0.
+// Files that go while they are counted are left out, and a file with several
+// names counts once. A missing directory has the size 0.
 DirectorySize SizeOfDirectory(const std::string& path);
 
 // Measures a directory now, and then every 10 milliseconds in its own thread.

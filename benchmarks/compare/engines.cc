@@ -136,8 +136,9 @@ std::vector<Fact> ParityFacts(std::string_view base,
     facts.push_back(
         {base == "lissom" ? "map_tables" : "allow_mmap_reads", "true"});
   }
-  if (base == "lissom" && settings.blob_files) {
-    facts.push_back({"min_blob_size", number(kMinBlobBytes)});
+  if (base == "lissom") {
+    facts.push_back({"min_blob_size",
+                     settings.blob_files ? number(kMinBlobBytes) : "auto"});
   }
   if (base == "rocksdb") {
     facts.push_back({"index and filters", "held by readers, charged to cache"});

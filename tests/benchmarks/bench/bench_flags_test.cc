@@ -265,7 +265,7 @@ TEST(BenchFlags, BlobFilesAndTheMappedLogAreTurnedOn) {
   const auto size = [](const std::vector<const char*>& arguments) {
     return DatabaseOf(Parsed(arguments))->options.min_blob_size;
   };
-  EXPECT_EQ(size({}), 0U);
+  EXPECT_EQ(size({}), Options::kAutoBlobSize);
   EXPECT_EQ(size({"--enable_blob_files"}), 16U);
   EXPECT_EQ(size({"--enable_blob_files", "--min_blob_size=900"}), 900U);
   EXPECT_TRUE(DatabaseOf(Parsed({"--map_wal"}))->options.map_wal);
