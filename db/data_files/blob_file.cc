@@ -148,7 +148,7 @@ absl::Status BlobFile::Finish(const RandomAccessFile& file,
   read.from_file = true;
   read.value = std::move(loading.value);
   // Only verified values enter the cache: later readers do not verify again.
-  if (options.fill_cache && options.verify_checksums) {
+  if (options.fill_cache && options.verify_checksums && !read.bypasses_cache) {
     source_->cache->Insert({.file = cache_key_, .offset = request.offset},
                            read.value);
   }
@@ -157,12 +157,20 @@ absl::Status BlobFile::Finish(const RandomAccessFile& file,
 
 void BlobFile::Load(std::span<BlobRead* const> reads,
                     const TableReadOptions& options) const {
-  LISSOM_DCHECK(reads.size() <= kMaxBatch);
+  // Preparing the arrays for a whole batch takes a tenth of the time of a read.
+  reads.size() == 1 ? LoadUpTo<1>(reads, options)
+                    : LoadUpTo<kMaxBatch>(reads, options);
+}
+
+template <size_t kMaxReads>
+void BlobFile::LoadUpTo(std::span<BlobRead* const> reads,
+                        const TableReadOptions& options) const {
+  LISSOM_DCHECK(reads.size() <= kMaxReads);
   absl::Status may_read = CheckMayRead(options);
   const absl::StatusOr<TablePin> pin =
       may_read.ok() ? Pin(options) : std::move(may_read);
-  std::array<Loading, kMaxBatch> loadings;
-  std::array<ReadRequest, kMaxBatch> requests;
+  std::array<Loading, kMaxReads> loadings;
+  std::array<ReadRequest, kMaxReads> requests;
   size_t count = 0;
   for (BlobRead* const read : reads) {
     read->status =

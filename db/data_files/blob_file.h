@@ -60,6 +60,9 @@ struct BlobRead {
   Ref<const BlobValue> value = nullptr;  // Set if `status` is OK.
   absl::Status status = {};
   bool from_file = false;  // False: it came from the cache, or not at all.
+  // For the steps of a scan. It is cleared unless the file is automatic: if
+  // such values are scanned often, they return to their tables instead.
+  bool bypasses_cache = false;
 };
 
 class BlobFile {
@@ -100,6 +103,9 @@ class BlobFile {
  private:
   struct Loading;
 
+  template <size_t kMaxReads>
+  void LoadUpTo(std::span<BlobRead* const> reads,
+                const TableReadOptions& options) const;
   TablePin PinOpen() const;
   absl::StatusOr<std::unique_ptr<RandomAccessFile>> OpenFile(
       const IoContext& io) const;

@@ -55,7 +55,7 @@ class Separation {
   static constexpr std::memory_order kRelaxed = std::memory_order_relaxed;
 
   // Each value is read by itself, and then written.
-  static uint64_t TimeOfMoving(uint64_t bytes) { return bytes / 16; }
+  static uint64_t TimeOfMoving(uint64_t bytes) { return bytes / 8; }
 
   std::atomic<bool> is_stopped_{false};
   std::atomic<bool> returns_values_{false};

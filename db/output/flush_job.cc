@@ -294,13 +294,11 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
 
 absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                      const FlushInput& input) {
-  Separation& separation = *deps.source.separation;
   const ValuePlace place = PlaceOfLargeValues(deps, input);
   if (place == ValuePlace::kWal) LISSOM_RETURN_IF_ERROR(input.close_wal());
   absl::StatusOr<FlushResult> result =
       FlushOnce(deps, input, place, /*saves_space=*/false);
   if (place == ValuePlace::kWal && absl::IsUnimplemented(result.status())) {
-    separation.NoteFailedAdoption();
     result = FlushOnce(deps, input, ValuePlace::kAutomaticFile, false);
   }
   // The disk reserve is only as large as one table needs. Values take more
@@ -309,8 +307,8 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
       (place != ValuePlace::kTable || MayDivide(input))) {
     return FlushOnce(deps, input, ValuePlace::kTable, /*saves_space=*/true);
   }
-  if (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile)
-    separation.NoteSeparated(input.memtables.front()->memory_bytes());
+  if (result.ok() && (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile))
+    deps.source.separation->NoteSeparated(input.memtables.front()->memory_bytes());
   return result;
 }
 

@@ -310,6 +310,8 @@ TableOutput::StartBlobFile() {
   };
   const absl::Status status = link_and_read();
   if (status.ok()) return info;
+  if (!absl::IsResourceExhausted(status))
+    deps_.source.separation->NoteFailedAdoption();
   return absl::UnimplementedError(status.message());
 }
 

@@ -76,7 +76,7 @@ void BlobReader::Resolve(std::span<LookupRequest> requests,
 
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
                              bool forward, bool* is_sample) {
-  BlobRead read = {.reference = reference_};
+  BlobRead read = {.reference = reference_, .bypasses_cache = scanning_};
   reader.Read(std::span(&read, 1));
   if (!read.status.ok()) return std::move(read.status);
   value_ = std::move(read.value);

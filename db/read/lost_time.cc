@@ -15,7 +15,7 @@ constexpr uint64_t kFilterTime = 2;
 constexpr uint64_t kSeekTime = 16;
 constexpr uint64_t kBlockReadTime = 56;  // Of a block of the default size.
 constexpr uint64_t kSlowStepTime = 4;
-constexpr uint64_t kBlobStepTime = 16;  // More than a step in a table takes.
+constexpr uint64_t kBlobStepTime = 40;  // More than a step in a table takes.
 constexpr uint64_t kBlobStepsPerSample = 64;
 // Skipping this many tombstones takes about as long as a flush, the compaction
 // after it, and their syncs.
