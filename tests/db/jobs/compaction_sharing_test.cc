@@ -319,6 +319,28 @@ TEST_F(LongCompactionTest, KeepsAQuarterOfTheTime) {
   EXPECT_EQ(pauses, 3);
 }
 
+TEST_F(DbCompactionsTest, OneIsPendingUntilItsTaskHasPickedAPlan) {
+  for (int table = 0; table < 2; ++table) {
+    EXPECT_OK(db_->Put({}, "key", "value"));
+    // Only the flush runs, so the compaction's task stays in its queue.
+    EXPECT_OK(db_->Flush({.wait = false}));
+    while (executor_->RunOne(Executor::Priority::kHigh)) {
+    }
+  }
+  std::vector<bool> is_shown;
+  SyncPoints::Set("CompactionManager:BeforePick", [&] {
+    const Metrics metrics = db_->GetMetrics();
+    is_shown.push_back(metrics.compaction_pending ||
+                       metrics.running_compactions > 0);
+  });
+  RunAll();
+  SyncPoints::ClearAll();
+  ASSERT_FALSE(is_shown.empty());
+  EXPECT_TRUE(is_shown.front());
+  EXPECT_EQ(db_->GetMetrics().levels[0].tables, 0u);
+  EXPECT_FALSE(db_->GetMetrics().compaction_pending);
+}
+
 #endif  // LISSOM_CHECKS
 
 }  // namespace
