@@ -119,6 +119,20 @@ TEST(OptionsText, TellsAutoFromTheDefaultOfEarlierReleases) {
   EXPECT_THAT(Options::FromText(earlier)->ToText(), HasSubstr(earlier));
 }
 
+TEST(OptionsText, MinBlobSizeIsAutoUnlessItIsANumber) {
+  EXPECT_THAT(Options().ToText(), HasSubstr("\nmin_blob_size = auto\n"));
+  const absl::StatusOr<Options> off = Options::FromText("min_blob_size = 0");
+  ASSERT_OK(off);
+  EXPECT_EQ(off->min_blob_size, 0u);
+  EXPECT_THAT(off->ToText(), HasSubstr("\nmin_blob_size = 0\n"));
+  const auto on = Options::FromText("min_blob_size = auto", *off);
+  ASSERT_OK(on);
+  EXPECT_EQ(on->min_blob_size, Options::kAutoBlobSize);
+  EXPECT_OK(on->Validate());
+  EXPECT_EQ(Options::FromText("min_blob_size = auto 1").status().code(),
+            absl::StatusCode::kInvalidArgument);
+}
+
 TEST(OptionsText, ReadsTextAsPeopleSaveIt) {
   for (const char* const text :
        {"block_size=8192\nttl=90", "block_size = 8K\rttl = 1m 30s\r",

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/data_files/table_file.h"
 #include "db/history/visibility.h"
 #include "gtest/gtest.h"
 #include "tests/db/data_files/blob_disk.h"
@@ -60,9 +61,9 @@ class BlobOutputTest : public blob_disk::BlobDiskTest {
   // Returns the entries of the table, with "value@expiry in file" for those
   // that are apart. Checks that its list of files covers exactly these.
   std::vector<std::string> FinishTable() {
-    const uint64_t bytes = output_->table_bytes();
+    const uint64_t weight = output_->table_weight();
     const std::vector<BlobUse> uses = output_->FinishTable().value();
-    EXPECT_EQ(bytes, BlobBytesOf(uses));
+    EXPECT_EQ(weight, BlobWeight(BlobFileInfo(), BlobBytesOf(uses)));
     const BlobSet set = SetOf(uses);
     BlobUseCheck check(uses);
     std::vector<std::string> texts;
