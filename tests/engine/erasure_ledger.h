@@ -1,13 +1,14 @@
 // ErasureLedger knows in which kinds of storage each secret (secret_search.h)
 // may still be. It states what CompactRange promises:
 //
-// - Any call erases from the tables what was deleted, was overwritten or had
-//   expired in its range before the call.
+// - Any call erases from the tables and the automatic blob files what was
+//   deleted, was overwritten or had expired in its range before the call.
 // - A *thorough* call, which has no bounds or has rewrite_last_level, also
 //   erases that from all other storage.
 // - If several keys shared a secret, it is enough that calls have erased all of
-//   them, and that the last call is thorough. Only a blob file may then keep a
-//   value that was outside the range of every thorough call.
+//   them, and that the last call is thorough. Only a blob file that
+//   min_blob_size has requested may then keep a value that was outside the
+//   range of every thorough call.
 //
 // A snapshot holds what it sees, and everything that has changed since it was
 // taken. The operands of a value count as live until the value is replaced.
@@ -88,6 +89,8 @@ class ErasureLedger {
           continue;
         }
         copy.allowed.reset(Bit(Storage::kTable));
+        copy.allowed.reset(Bit(Storage::kCopiedFile));
+        copy.allowed.reset(Bit(Storage::kAdoptedWal));
         if (!call.IsThorough()) continue;
         copy.allowed.reset();
         erased_everywhere.insert(copy.secret);

@@ -1,6 +1,7 @@
 // CostProgram is a random program of promises_test that measures what adaptive
-// compaction costs. A RandomProgram is too small for that, because nothing is
-// postponed below 16 MiB, and it reads too little to pay for a compaction.
+// compaction and automatic blob files cost. A RandomProgram is too small for
+// that, because nothing is postponed below 16 MiB, and it reads too little to
+// pay for a compaction.
 //
 // The sizes, writes and reads depend only on the seed, so a run with fixed
 // targets can be compared. Compactions always keep up with the writes.
@@ -21,6 +22,7 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/manual_clock.h"
 #include "tests/support/open_db.h"
+#include "tests/support/records.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/small_disk.h"
 #include "util/random.h"
@@ -30,6 +32,9 @@ namespace lissom::model {
 struct Costs {
   uint64_t live_bytes = 0;
   uint64_t peak_disk_bytes = 0;
+  // The most that tables and blob files took while no job was due.
+  uint64_t idle_bytes = 0;
+  uint64_t automatic_blob_files = 0;  // At the end.
   uint64_t rejected_writes = 0;
   uint64_t bytes_put = 0;        // After the load.
   uint64_t bytes_compacted = 0;  // What compactions have written since then.
@@ -69,6 +74,30 @@ class CostProgram {
     Load(live, 2000 + random_.Uniform(6000));
     const uint64_t hot_keys = keys_ / (random_.OneIn(3) ? 2 : 1);
     for (uint64_t i = 0; i < keys_; ++i) Put(random_.Uniform(hot_keys));
+    return Finish();
+  }
+
+  // Loads values that do not compress, and overwrites 50% more bytes than that
+  // at random. The WAL is on, so that flushes may adopt it.
+  Costs OverwriteLargeValues(size_t min_blob_size) {
+    constexpr size_t kTableBytes = 512 << 10;
+    options_.min_blob_size = min_blob_size;
+    options_.write_buffer_size = options_.target_file_size_base = kTableBytes;
+    options_.max_bytes_for_level_base = 4 * kTableBytes;
+    db_ = OpenDb(options_);
+    const size_t value_bytes = 2000 + random_.Uniform(6000);
+    costs_.live_bytes = (12 + random_.Uniform(4)) << 20;
+    keys_ = costs_.live_bytes / value_bytes;
+    for (uint64_t i = 0; i < keys_ * 5 / 2; ++i) {
+      const std::string key = Key(i < keys_ ? i : random_.Uniform(keys_));
+      EXPECT_OK(db_->Put({}, key, IncompressibleBytes(random_, value_bytes)));
+      if (executor_->queued() == 0) continue;
+      RunJobs();
+      const Metrics now = db_->GetMetrics();
+      costs_.idle_bytes =
+          std::max(costs_.idle_bytes, now.table_bytes + now.blob_file_bytes);
+      costs_.automatic_blob_files = now.automatic_blob_files;
+    }
     return Finish();
   }
 

@@ -95,7 +95,7 @@ struct FamilySetup {
   Ordering ordering = Ordering::kBytewise;
   Merging merging = Merging::kNone;
   absl::Duration expire_after = absl::ZeroDuration();
-  size_t min_blob_size = 0;
+  size_t min_blob_size = Options::kAutoBlobSize;
 
   bool has_custom_order() const { return ordering >= Ordering::kOwnReverse; }
   std::shared_ptr<const Comparator> comparator() const {
@@ -114,12 +114,14 @@ struct DbSetup {
         absl::StrCat("memory_budget ", memory_budget.value_or(0));
     for (size_t f = 0; f < families.size(); ++f) {
       const FamilySetup& family = families[f];
-      absl::StrAppend(&text, "; ", kFamilies[f].name, ": ",
-                      ToAbsl(family.comparator()->Name()),
-                      family.merging == Merging::kNone ? "" : ", merges",
-                      ", expire_after ",
-                      absl::FormatDuration(family.expire_after),
-                      ", min_blob_size ", family.min_blob_size);
+      absl::StrAppend(
+          &text, "; ", kFamilies[f].name, ": ",
+          ToAbsl(family.comparator()->Name()),
+          family.merging == Merging::kNone ? "" : ", merges", ", expire_after ",
+          absl::FormatDuration(family.expire_after), ", min_blob_size ",
+          family.min_blob_size == Options::kAutoBlobSize
+              ? "auto"
+              : absl::StrCat(family.min_blob_size));
     }
     return text;
   }
@@ -201,24 +203,36 @@ class PromiseDb final : public ComparedDb {
     }
   }
 
-  // Usually names only the column families that need a comparator of their own.
   // Requires: there are no readers.
   void Reopen() {
     ASSERT_OK(db_->Close());
     db_.reset();
-    Options options = NewOptions();
-    for (size_t f = 1; f < kFamilies.size(); ++f) {
-      const bool needs_name =
-          setup(f).has_custom_order() && setup(f).ordering != setup(0).ordering;
-      if (!needs_name && !random_.OneIn(4)) {
-        options.column_families.erase(kFamilies[f].name);
-      }
+    OpenAgain();
+  }
+
+  // Syncs the WAL, loses power or is killed, and opens the database again. If
+  // `is_flushing`, that happens when a flush has written or adopted its files,
+  // but before the manifest lists them. Requires: there are no readers.
+  void Crash(bool is_flushing) {
+    ASSERT_NO_FATAL_FAILURE(SyncWal());
+    const CrashPolicy policy = random_.OneIn(2)
+                                   ? CrashPolicy::Everything()
+                                   : CrashPolicy::RandomSubset(random_.Next());
+    std::shared_ptr<MemoryFileSystem> image;
+    const auto crash = [&] {
+      if (image == nullptr) image = files_->CrashImageNow(policy);
+    };
+    if (is_flushing) {
+      SyncPoints::Set("FlushManager:BeforeFlushInstall", crash);
+      EXPECT_OK(db_->Flush());
+      SyncPoints::Set("FlushManager:BeforeFlushInstall", [] {});
     }
-    if (random_.OneIn(4)) {
-      options.use_saved_options = true;
-      options.expire_after = absl::ZeroDuration();
-    }
-    OpenWith(options);
+    crash();
+    db_.reset();
+    files_ = std::move(image);
+    disk_ = std::make_shared<SmallDisk>(kDiskBytes, files_);
+    search_.emplace(files_, "/db", AllComparators());
+    OpenAgain();
   }
 
   void Compact(size_t f, bool rewrite_last_level) override {
@@ -231,7 +245,7 @@ class PromiseDb final : public ComparedDb {
     SCOPED_TRACE(call.ToString());
     const Readers readers = readers_();
     const uint64_t horizon = readers.oldest_snapshot.value_or(model_.now());
-    const SecretSearch::Files& before = search_.SearchAll();
+    const SecretSearch::Files& before = search_->SearchAll();
     hook_ = std::move(hook);
     const absl::Status status =
         db_->CompactRange({.rewrite_last_level = call.rewrite_last_level},
@@ -240,7 +254,7 @@ class PromiseDb final : public ComparedDb {
     ASSERT_OK(status);
     ledger_.NoteCall(call, horizon);
     CountErasures(before);
-    const SecretSearch::Files& files = search_.SearchAll();
+    const SecretSearch::Files& files = search_->SearchAll();
     ExpectErased(files, readers);
     ExpectLiveSecretsFound(files, call.family);
   }
@@ -269,6 +283,23 @@ class PromiseDb final : public ComparedDb {
   void OnChange(const BatchChange& change) override {
     ledger_.NoteChange(change);
     bytes_put_ += change.key.size() + change.value.size();
+  }
+
+  // Usually names only the column families that need a comparator of their own.
+  void OpenAgain() {
+    Options options = NewOptions();
+    for (size_t f = 1; f < kFamilies.size(); ++f) {
+      const bool needs_name =
+          setup(f).has_custom_order() && setup(f).ordering != setup(0).ordering;
+      if (!needs_name && !random_.OneIn(4)) {
+        options.column_families.erase(kFamilies[f].name);
+      }
+    }
+    if (random_.OneIn(4)) {
+      options.use_saved_options = true;
+      options.expire_after = absl::ZeroDuration();
+    }
+    OpenWith(options);
   }
 
   void CreateInModel(size_t f) {
@@ -393,13 +424,13 @@ class PromiseDb final : public ComparedDb {
   const DbSetup setup_;
   Random random_;
   const std::function<Readers()> readers_;
-  const std::shared_ptr<MemoryFileSystem> files_ =
-      std::make_shared<MemoryFileSystem>(
-          MemoryFileSystem::Options{.record_operations = false});
-  const std::shared_ptr<SmallDisk> disk_ =
+  std::shared_ptr<MemoryFileSystem> files_ = std::make_shared<MemoryFileSystem>(
+      MemoryFileSystem::Options{.record_operations = false});
+  std::shared_ptr<SmallDisk> disk_ =
       std::make_shared<SmallDisk>(kDiskBytes, files_);
   ErasureLedger ledger_{model_};
-  SecretSearch search_{files_, "/db", AllComparators()};
+  std::optional<SecretSearch> search_{std::in_place, files_, "/db",
+                                      AllComparators()};
   std::function<void()> hook_;
   uint64_t bytes_put_ = 0;
   StorageCounts erasures_ = {};

@@ -16,7 +16,6 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 #include <string>
 #include <utility>
 #include <vector>
@@ -34,16 +33,6 @@
 #include "util/random.h"
 
 namespace lissom::model {
-
-// Returns bytes that do not compress.
-inline std::string RandomBytes(Random& random, size_t size) {
-  std::string bytes(size, '\0');
-  for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
-    const uint64_t word = random.Next();
-    std::memcpy(&bytes[at], &word, std::min(sizeof word, size - at));
-  }
-  return bytes;
-}
 
 struct Customer {
   int number = 0;
@@ -215,7 +204,7 @@ class OrderDraws final : public CommonDraws {
     if (is_whole) value += address;
     const size_t filler = bytes - value.size() - (is_whole ? kSecretBytes : 0);
     value += compresses ? RandomRecord(random_, 0, filler)
-                        : RandomBytes(random_, filler);
+                        : IncompressibleBytes(random_, filler);
     if (is_whole) value += secret;
     return value;
   }

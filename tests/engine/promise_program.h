@@ -55,7 +55,7 @@ class RandomProgram {
     // Whether it loads enough at once for frames, packed values and
     // dictionaries. That takes most of the time.
     bool has_large_loads = false;
-    bool is_tour = false;  // It is for RunTourOfStorage.
+    bool is_tour = false;  // It is for one of the tours.
     std::function<void(Options&)> adjust = nullptr;  // As in DbSetup.
   };
 
@@ -69,6 +69,8 @@ class RandomProgram {
       SCOPED_TRACE(testing::Message() << "episode " << episode);
       if (plan_.has_large_loads && episode % 6 == 2) {
         EraseFromSharedDictionary(DrawFamily());
+      } else if (episode % 6 == 4) {
+        EraseFromAutomaticFiles(DrawFamily());
       } else {
         RunEpisode(DrawFamily());
       }
@@ -103,6 +105,15 @@ class RandomProgram {
       db_.Write({}, deletes);
       db_.CompactRange({.family = f});
     }
+    if (!Failed()) TourAutomaticFiles(/*has_bounds=*/false);
+    return {.erasures = db_.erasures()};
+  }
+
+  // Erases from both kinds of automatic blob file, and calls CompactRange only
+  // with the bounds of a single key.
+  Outcome RunTourWithBounds() {
+    db_.Create();
+    if (!Failed()) TourAutomaticFiles(/*has_bounds=*/true);
     return {.erasures = db_.erasures()};
   }
 
@@ -110,6 +121,12 @@ class RandomProgram {
   using What = BatchChange::Kind;
   static constexpr int kEpisodes = 12;
   static constexpr size_t kMaxCustomers = 4;  // Of one column family.
+
+  // What a WAL has in addition to the large values of one column family.
+  struct Neighbours {
+    bool small_changes = false;  // Of the same family.
+    bool other_family = false;   // The flush cannot adopt such a WAL.
+  };
 
   struct HeldIterator {
     std::unique_ptr<Iterator> iterator;
@@ -147,6 +164,7 @@ class RandomProgram {
       }
       if (random_.OneIn(5))
         family.min_blob_size = random_.OneIn(2) ? 256 : 8192;
+      if (random_.OneIn(10)) family.min_blob_size = 0;
     }
     return setup;
   }
@@ -176,7 +194,7 @@ class RandomProgram {
     } else if (kind < 11) {
       FlushOften(f, 1 + random_.Uniform(6));
     } else if (kind < 13) {
-      Reopen();
+      Reopen(/*crashes=*/kind == 12);
     } else if (kind < 15) {
       for (uint64_t i = 1 + random_.Uniform(4); i > 0; --i) db_.PassTime();
     } else if (random_.OneIn(2)) {
@@ -221,9 +239,13 @@ class RandomProgram {
     transaction_.reset();
   }
 
-  void Reopen() {
+  void Reopen(bool crashes = false) {
     ReleaseReaders();
-    ASSERT_NO_FATAL_FAILURE(db_.Reopen());
+    if (crashes) {
+      db_.Crash(/*is_flushing=*/!random_.OneIn(3));
+    } else {
+      db_.Reopen();
+    }
     for (size_t f = 0; f < kFamilies.size() && !Failed(); ++f) {
       // The family must have kept its own expiry, and no other.
       const std::string key = draws_.KeyIn(f);
@@ -259,6 +281,32 @@ class RandomProgram {
       db_.Add(batch, draws_.UsualValue(f, customer, order));
     }
     db_.Write({}, batch, way);
+  }
+
+  // Fills a new WAL with enough large values for an automatic blob file. The
+  // small changes are those of the two orders after the customer's last one: a
+  // put, and the delete of a key that has never had a value.
+  Customer LoadLargeValues(size_t f, Neighbours neighbours) {
+    const size_t other = (f + 1) % kFamilies.size();
+    const size_t bytes = size_t{1200} << random_.Uniform(3);
+    const Customer customer = draws_.AddCustomer(f, (300 << 10) / bytes, bytes,
+                                                 /*compresses=*/false);
+    // Without a change, the flush would not begin a new WAL.
+    db_.Write(draws_.UsualValue(f, customer, 0));
+    EXPECT_OK(db_->Flush());
+    Load(f, customer, WriteWay::kBatch);
+    Customer small = customer;
+    small.value_bytes = 100;
+    if (neighbours.small_changes) {
+      db_.Write(draws_.UsualValue(f, small, customer.orders));
+      db_.Write({What::kDelete, static_cast<uint32_t>(f),
+                 draws_.KeyOf(f, customer, customer.orders + 1)});
+    }
+    if (neighbours.other_family) {
+      Load(other, draws_.AddCustomer(other, 8, 100, /*compresses=*/true),
+           WriteWay::kBatch);
+    }
+    return customer;
   }
 
   void FlushOften(size_t f, uint64_t flushes) {
@@ -370,6 +418,53 @@ class RandomProgram {
     }
     if (!Failed() && random_.OneIn(2)) Act(f);
     if (!Failed()) EraseCustomer(f, loaded.front());
+  }
+
+  // The erased key has a large value, or is one of the small changes. In the
+  // second case, the file must go although all of its large values are live.
+  void EraseFromAutomaticFiles(size_t f) {
+    // An earlier call with bounds may have stopped the separation of values.
+    if (!random_.OneIn(4))
+      CompactRange({.family = f}, /*is_interrupted=*/false);
+    if (Failed()) return;
+    const Neighbours neighbours = {.small_changes = random_.OneIn(2),
+                                   .other_family = random_.OneIn(3)};
+    const Customer customer = LoadLargeValues(f, neighbours);
+    if (random_.OneIn(6)) Reopen(/*crashes=*/true);
+    if (Failed()) return;
+    ASSERT_OK(db_->Flush());
+    if (random_.OneIn(2)) Act(f);
+    if (!Failed()) CompareFamily(f);
+    if (neighbours.other_family && !Failed()) {
+      const size_t other = (f + 1) % kFamilies.size();
+      const Customer last = draws_.customers(other).back();
+      EraseCustomer(other, last);
+    }
+    if (Failed()) return;
+    const size_t order = random_.OneIn(2)
+                             ? random_.Uniform(customer.orders)
+                             : customer.orders + random_.Uniform(2);
+    const std::string key = draws_.KeyOf(f, customer, order);
+    db_.Write({What::kDelete, static_cast<uint32_t>(f), key});
+    CompactRange(random_.OneIn(3) ? DrawCall(f) : RangeCall{f, key, key},
+                 /*is_interrupted=*/random_.OneIn(4));
+    if (!Failed()) CompareFamily(f);
+    if (!Failed()) EraseCustomer(f, customer);
+  }
+
+  // The first family loses a small entry of an adopted WAL, and the second one
+  // loses a large value of a copied file.
+  void TourAutomaticFiles(bool has_bounds) {
+    for (size_t f = 0; f < 2 && !Failed(); ++f) {
+      const Customer customer =
+          LoadLargeValues(f, {.small_changes = true, .other_family = f == 1});
+      ASSERT_OK(db_->Flush());
+      const std::string key =
+          draws_.KeyOf(f, customer, f == 0 ? customer.orders : 1);
+      db_.Write({What::kDelete, static_cast<uint32_t>(f), key});
+      db_.CompactRange(has_bounds ? RangeCall{f, key, key} : RangeCall{f});
+      if (!Failed()) CompareFamily(f);
+    }
   }
 
   // Erases all keys of a customer, either at once or with one call for each

@@ -3,8 +3,8 @@
 // Random programs (promise_program.h) compare every answer with a model. After
 // each CompactRange, they search the files for what that call must have erased
 // (erasure_ledger.h). Other programs (promise_costs.h) check the limits of
-// adaptive compaction. The remaining tests show that the search finds what is
-// there.
+// adaptive compaction and of automatic blob files. The remaining tests show
+// that the search finds what is there.
 //
 // LISSOM_SEED replays a run; LISSOM_SCALE sets the number of programs.
 #include <algorithm>
@@ -78,6 +78,15 @@ TEST(Promises, ErasureIsCheckedInEachKindOfStorage) {
   ExpectErasuresFromEachStorage(outcome.erasures);
 }
 
+TEST(Promises, ErasureWithBoundsIsCheckedInBothKindsOfAutomaticBlobFile) {
+  const Outcome outcome =
+      RandomProgram({.seed = 1, .is_tour = true}).RunTourWithBounds();
+  for (const Storage storage : {Storage::kCopiedFile, Storage::kAdoptedWal}) {
+    EXPECT_GT(outcome.erasures[static_cast<size_t>(storage)], 0u)
+        << NameOf(storage);
+  }
+}
+
 TEST(Promises, AdaptiveCompactionChangesNoAnswer) {
   ForEachProgram(Scaled(2), [](RandomProgram::Plan plan) {
     plan.seed += 1;  // These are other programs than those of the test above.
@@ -110,6 +119,23 @@ TEST(Promises, PostponingRejectsNoWriteThatFixedTargetsAccept) {
       };
       EXPECT_TRUE(rejected(true) == 0 || rejected(false) > 0);
     }
+  });
+}
+
+// The files may have 15% dead bytes in addition to the garbage of the upper
+// levels. A collection needs more space until it has emptied its files.
+TEST(Promises, AutomaticBlobFilesNeedLittleMoreSpaceThanTables) {
+  ForEachProgram(Scaled(1), [](const RandomProgram::Plan& plan) {
+    const auto run = [&plan](size_t min_blob_size) {
+      return CostProgram(plan.seed, true).OverwriteLargeValues(min_blob_size);
+    };
+    const Costs tables = run(0);
+    const Costs automatic = run(Options::kAutoBlobSize);
+    EXPECT_EQ(tables.automatic_blob_files, 0u);
+    EXPECT_GT(automatic.automatic_blob_files, 0u);
+    EXPECT_LE(automatic.idle_bytes, tables.idle_bytes * 5 / 4);
+    EXPECT_LE(automatic.peak_disk_bytes,
+              tables.peak_disk_bytes + tables.live_bytes / 2);
   });
 }
 
@@ -270,11 +296,26 @@ TEST_F(SecretSearchTest, FindsValuesInBlobFiles) {
   options_.min_blob_size = 256;
   Open();
   const std::string plain = NewSecret(random_);
-  ASSERT_OK(db_->Put({}, "plain", plain + model::RandomBytes(random_, 5000)));
+  ASSERT_OK(db_->Put({}, "plain", plain + IncompressibleBytes(random_, 5000)));
   PutAndFlush(20, 5000);
   ExpectCompressedSecretsIn(Storage::kBlobFile);
   EXPECT_TRUE(IsFound(plain, Storage::kBlobFile));
   EXPECT_FALSE(IsFound(plain, Storage::kTable));
+}
+
+TEST_F(SecretSearchTest, TellsBothKindsOfAutomaticBlobFileFromTables) {
+  Open();
+  for (const Storage storage : {Storage::kAdoptedWal, Storage::kCopiedFile}) {
+    const bool is_adopted = storage == Storage::kAdoptedWal;
+    const std::string key = NewSecret(random_);
+    const std::string value = NewSecret(random_);
+    ASSERT_OK(db_->Put({.disable_wal = !is_adopted}, key,
+                       value + IncompressibleBytes(random_, 300'000)));
+    ASSERT_OK(db_->Flush());
+    EXPECT_TRUE(IsFound(value, storage));
+    EXPECT_FALSE(IsFound(value, Storage::kTable));
+    EXPECT_EQ(IsFound(key, storage), is_adopted);
+  }
 }
 
 // The secrets are in the middle of the table, so its properties lack them.

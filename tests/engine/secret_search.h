@@ -26,6 +26,7 @@
 #include "db/data_files/blob_format.h"
 #include "db/data_files/table_check.h"
 #include "db/filename.h"
+#include "db/wal/log_format.h"
 #include "gtest/gtest.h"
 #include "lissom/comparator.h"
 #include "lissom/testing/memory_file_system.h"
@@ -82,14 +83,18 @@ inline std::string TextOfSecret(Secret secret) {
 enum class Storage : uint8_t {
   kTable,  // Any part of an SSTable except its dictionaries.
   kDictionary,
-  kBlobFile,
+  kBlobFile,    // One that min_blob_size has requested.
+  kCopiedFile,  // An automatic blob file into which a job has copied values.
+  kAdoptedWal,  // An automatic blob file that was a WAL.
   kWal,
   kManifest,
   kOtherFile,  // For example, LOG.
 };
-inline constexpr std::array<const char*, 6> kStorageNames = {
-    "a table", "a dictionary", "a blob file",
-    "a WAL",   "a manifest",   "another file"};
+inline constexpr std::array<const char*, 8> kStorageNames = {
+    "a table",        "a dictionary",
+    "a blob file",    "a copied automatic blob file",
+    "an adopted WAL", "a WAL",
+    "a manifest",     "another file"};
 inline const char* NameOf(Storage storage) {
   return kStorageNames[static_cast<size_t>(storage)];
 }
@@ -143,6 +148,7 @@ class SecretSearch {
   }
 
  private:
+  // An automatic blob file has the name of a table, so Search corrects this.
   static Storage StorageOf(std::string_view name) {
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
     if (!parsed.has_value()) return Storage::kOtherFile;
@@ -161,13 +167,18 @@ class SecretSearch {
 
   absl::Status Search(const std::string& path, Storage storage, File& file) {
     LISSOM_ASSIGN_OR_RETURN(std::string bytes, files_->GetBytes(path));
+    if (storage == Storage::kTable && BeginsLikeBlobFile(bytes)) {
+      storage = bytes.starts_with(kWalMagic) ? Storage::kAdoptedWal
+                                             : Storage::kCopiedFile;
+    }
     if (storage == Storage::kTable) {
       LISSOM_ASSIGN_OR_RETURN(const TableIdentity table,
                               ReadTableIdentity(*files_, path));
       CutOutDictionaries(table.properties, bytes, file);
       LISSOM_RETURN_IF_ERROR(SearchEntries(path, table, file));
-    } else if (storage == Storage::kBlobFile) {
-      LISSOM_RETURN_IF_ERROR(SearchBlobs(path, file));
+    } else if (storage == Storage::kBlobFile ||
+               storage == Storage::kCopiedFile) {
+      LISSOM_RETURN_IF_ERROR(SearchBlobs(path, storage, file));
     }
     // In a table, this covers the indexes, range deletes and properties.
     Scan(bytes, storage, file);
@@ -213,7 +224,8 @@ class SecretSearch {
     return it->status();
   }
 
-  absl::Status SearchBlobs(const std::string& path, File& file) {
+  absl::Status SearchBlobs(const std::string& path, Storage storage,
+                           File& file) {
     LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<RandomAccessFile> opened,
                             files_->OpenForRead(path, {}));
     LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo info,
@@ -222,7 +234,7 @@ class SecretSearch {
       if (!blob.is_compressed()) return absl::OkStatus();
       std::string value(blob.size, '\0');
       absl::Status status = InflateBlob(path, blob, stored, value.data());
-      Scan(value, Storage::kBlobFile, file);
+      Scan(value, storage, file);
       return status;
     };
     return CheckBlobFile({.file = *opened, .path = path, .info = info}, nullptr,

@@ -3,8 +3,10 @@
 #ifndef LISSOM_TESTS_SUPPORT_RECORDS_H_
 #define LISSOM_TESTS_SUPPORT_RECORDS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -43,6 +45,17 @@ inline std::string RandomRecord(Random& random, int kind = 0,
   }
   record.resize(bytes);
   return record;
+}
+
+// Returns bytes that do not compress.
+inline std::string IncompressibleBytes(Random& random, size_t size) {
+  std::string bytes(size, '\0');
+  char* const data = bytes.data();
+  for (size_t at = 0; at < size; at += sizeof(uint64_t)) {
+    const uint64_t word = random.Next();
+    std::memcpy(data + at, &word, std::min(sizeof word, size - at));
+  }
+  return bytes;
 }
 
 }  // namespace lissom
