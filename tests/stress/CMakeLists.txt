@@ -14,5 +14,8 @@ add_test(NAME stress/lissom_stress_kills COMMAND lissom_stress --duration=5
 add_test(NAME stress/lissom_stress_packed COMMAND lissom_stress --duration=4 --packed=1
   --keys=6000 --value_least=200 --value_size=2000 --reopen_every=1
   --db=${CMAKE_CURRENT_BINARY_DIR}/packed_db)
+add_test(NAME stress/lissom_stress_automatic COMMAND lissom_stress --duration=3 --automatic=1
+  --keys=2000 --value_least=1000 --value_size=6000 --reopen_every=1 --crash_every=1
+  --db=${CMAKE_CURRENT_BINARY_DIR}/automatic_db)
 set_tests_properties(stress/lissom_stress stress/lissom_stress_kills stress/lissom_stress_packed
-  PROPERTIES TIMEOUT 300)
+  stress/lissom_stress_automatic PROPERTIES TIMEOUT 300)

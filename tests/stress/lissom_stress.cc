@@ -175,7 +175,8 @@ int Main(int argc, char** argv) {
                             .keys = flags.keys,
                             .value_least = flags.value_least,
                             .value_most = flags.value_size,
-                            .giants = flags.memory_budget == 0};
+                            .giants = flags.memory_budget == 0,
+                            .compresses = flags.automatic == 0};
   const uint64_t slots = Oracle::SlotsOf(shape);
   void* const memory = MapShared(sizeof(SharedState) + slots * sizeof(Slot));
   if (memory == nullptr) return Fail("no memory for the oracle");
@@ -191,6 +192,8 @@ int Main(int argc, char** argv) {
   if (status != 0) return status;
   if (flags.packed != 0 && shared->tally.Get(Count::kPackedTables) == 0)
     return Fail("no table had packed values");
+  if (flags.automatic != 0 && shared->tally.Get(Count::kAutomaticFiles) == 0)
+    return Fail("no automatic blob file was seen");
   PrintResult(flags, shared->tally, run.seconds());
   if (!flags.keep) {
     const absl::Status gone = DB::Destroy({}, flags.db);

@@ -141,15 +141,18 @@ class Load {
         [this](Worker& worker, size_t i) { worker.Fill(i, workers_.size()); },
         &threads);
     for (std::thread& thread : threads) thread.join();
-    if (plan_.flags.packed != 0) {
+    if (plan_.flags.packed != 0 || plan_.flags.automatic != 0) {
       const absl::Status flushed = session_.Peek().db->Flush();
       if (!flushed.ok()) ReportStatus("Flush", "", flushed);
     }
-    NotePackedTables();
+    NoteKindsOfFiles();
     plan_.shared.filled.store(true);
   }
 
-  void NotePackedTables() {
+  void NoteKindsOfFiles() {
+    plan_.shared.tally.Add(
+        Count::kAutomaticFiles,
+        session_.Peek().db->GetMetrics().automatic_blob_files);
     plan_.shared.tally.Add(
         Count::kPackedTables,
         CountPackedTables(*session_.Peek().db, *FileSystem::Posix(),
@@ -207,7 +210,7 @@ class Load {
 
   void Reopen(bool in_the_midst) {
     CancelCompactions();
-    NotePackedTables();
+    NoteKindsOfFiles();
     curve_->NoteEngine(session_.Peek());
     session_.Close(in_the_midst);
     session_.Open(workers_.size());

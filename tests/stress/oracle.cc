@@ -135,7 +135,7 @@ size_t Oracle::ValueSize(KeyPlace place, uint64_t revision) const {
   return std::max(size, sizeof(Header));
 }
 
-// Each word comes twice, so that there is something to compress.
+// If values are to compress, each word comes twice.
 void Oracle::MakeValue(KeyPlace place, uint64_t revision,
                        std::string* value) const {
   const size_t size = ValueSize(place, revision);
@@ -149,7 +149,7 @@ void Oracle::MakeValue(KeyPlace place, uint64_t revision,
   uint64_t state = Draw(place.slot, revision, 8 + place.part);
   while (to < end) {
     const uint64_t word = Mix(state++);
-    const uint64_t twice[2] = {word, word};
+    const uint64_t twice[2] = {word, shape_.compresses ? word : Mix(state++)};
     const size_t count = std::min(sizeof twice, static_cast<size_t>(end - to));
     std::memcpy(to, twice, count);
     to += count;

@@ -66,6 +66,7 @@ class Oracle {
     uint64_t value_least = 0;
     uint64_t value_most = 0;
     bool giants = false;  // One value in thousands is 16 times as long.
+    bool compresses = true;
   };
 
   // Slots that keys take: singles first, then sets.

@@ -68,7 +68,15 @@ void AllowPackedValues(Options* options) {
   options->target_file_size_base = kMiB;
   options->max_total_wal_size = 16 * kMiB;
   if (options->memory_budget.has_value()) options->memory_budget = 24 * kMiB;
-  if (options->min_blob_size != 0) options->min_blob_size = 4 * kKiB;
+  if (options->min_blob_size != Options::kAutoBlobSize)
+    options->min_blob_size = 4 * kKiB;
+}
+
+// A flush separates values only from a memtable with at least 256 KiB of them.
+void AllowAutomaticBlobFiles(Options* options) {
+  AllowPackedValues(options);
+  options->min_blob_size = Options::kAutoBlobSize;
+  options->compaction_filter_factory = nullptr;
 }
 
 // The last step: the expiring family gets a copy of the other options.
@@ -89,8 +97,10 @@ std::string OptionsText(const Options& drawn) {
       ToAbsl(BytesText(*o.memory_budget)), ", tables ",
       ToAbsl(BytesText(o.target_file_size_base)), ", blocks ", o.block_size,
       ", jobs ", o.max_background_jobs, ", parts ", o.max_subcompactions,
-      ", blobs from ", o.min_blob_size, o.map_wal ? ", mapped log" : "",
-      o.map_tables ? ", mapped tables" : "",
+      ", blobs from ",
+      o.min_blob_size == Options::kAutoBlobSize ? "auto"
+                                                : absl::StrCat(o.min_blob_size),
+      o.map_wal ? ", mapped log" : "", o.map_tables ? ", mapped tables" : "",
       o.use_direct_io_for_flush_and_compaction ? ", direct I/O" : "",
       o.rate_limiter != nullptr ? ", rate limiter" : "", ", zstd");
   for (const Compression& c : o.compression) {
@@ -163,6 +173,7 @@ Options Session::DrawOptions(uint64_t round) const {
   } else {
     DrawSmallSizes(random, &options);
     if (flags_.packed != 0 || random.OneIn(4)) AllowPackedValues(&options);
+    if (flags_.automatic != 0) AllowAutomaticBlobFiles(&options);
   }
   SetOperators(&options);
   options.column_families.begin()->second.expire_after =

@@ -37,6 +37,9 @@ bench::FlagTable TableOf(Flags& f) {
           {"packed", &f.packed, 0, 1,
            "1: all opens, not only some, have sizes for packed values, and the "
            "run fails without such tables"},
+          {"automatic", &f.automatic, 0, 1,
+           "1: values do not compress, all opens allow automatic blob files, "
+           "and the run fails without such files"},
           {"db", &f.db, 1, 0,
            "the directory; made anew. Default: a temporary one"},
           {"curve", &f.curve, 1, 0,

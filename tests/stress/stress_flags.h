@@ -20,6 +20,7 @@ struct Flags {
   uint64_t reopen_every = 10;  // Seconds; 0: never.
   uint64_t crash_every = 0;    // Seconds between kill -9, at most; 0: never.
   uint64_t packed = 0;         // 1: each open has sizes for packed values.
+  uint64_t automatic = 0;      // 1: values are for automatic blob files.
   std::string db;              // Made anew. Empty: below the temporary folder.
   std::string curve;           // A CSV of memory, each second.
   bool keep = false;           // Leave the database behind.

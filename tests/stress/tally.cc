@@ -56,6 +56,7 @@ constexpr std::array<std::string_view, static_cast<size_t>(Count::kCount)>
               "keys looked at after recovery",
               "slots set back by a kill (no log)",
               "tables seen with packed values",
+              "automatic blob files seen",
               "answers checked",
               "bytes written",
               "bytes read"};

@@ -52,14 +52,15 @@ enum class Count : uint8_t {
   kCopiesCompared,  // Copies that were opened and compared.
   kRefused,         // Writes that no_slowdown or a timeout ended.
   kAbortedTransfers,
-  kInDoubt,       // Writes that a close ended.
-  kNotInMemory,   // Reads that kCacheOnly ended.
-  kLate,          // Reads that their deadline ended.
-  kGaveUp,        // Moves that max_skipped_entries ended.
-  kRecovered,     // Keys looked at after a kill or a reopen.
-  kLostUnlogged,  // Slots that a kill set back, as it may without the log.
-  kPackedTables,  // Seen after the fill, and before each reopen.
-  kKeysChecked,   // Answers compared with the oracle.
+  kInDoubt,         // Writes that a close ended.
+  kNotInMemory,     // Reads that kCacheOnly ended.
+  kLate,            // Reads that their deadline ended.
+  kGaveUp,          // Moves that max_skipped_entries ended.
+  kRecovered,       // Keys looked at after a kill or a reopen.
+  kLostUnlogged,    // Slots that a kill set back, as it may without the log.
+  kPackedTables,    // Seen after the fill, and before each reopen.
+  kAutomaticFiles,  // Blob files, seen at the same moments.
+  kKeysChecked,     // Answers compared with the oracle.
   kBytesWritten,
   kBytesRead,
   kCount,

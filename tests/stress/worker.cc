@@ -34,7 +34,7 @@ struct Weights {
 
 Weights WeightsFor(const Flags& flags) {
   Weights weights;
-  if (flags.packed != 0) {  // These make small tables.
+  if (flags.packed != 0 || flags.automatic != 0) {  // These make small tables.
     weights.flush /= 4;
     weights.set_options /= 4;
   }
