@@ -11,8 +11,9 @@
 // dead bytes are needed.
 //
 // The user has not agreed to spend space on automatic files, so a family with
-// these may have only 15% dead bytes. And once scans have paid for it, all of
-// them are emptied into the tables (db/data_files/separation.h).
+// these may have only 15% dead bytes. All of them are emptied into the tables
+// once scans have paid for that (db/data_files/separation.h), or if the family
+// gets a compaction filter or a `ttl`.
 //
 // No state is kept between the plans: a file from which values have moved is
 // deader than before, so it is chosen again. Repeated plans come to an end,
@@ -27,6 +28,7 @@
 
 #include "db/compaction/rules.h"
 #include "db/output/blob_output.h"
+#include "db/output/value_survey.h"
 
 namespace lissom {
 namespace {
@@ -95,11 +97,12 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
 
 // Returns the files whose values should return to the tables, ascending. Hardly
 // any of them is deleted before all have been emptied.
-std::vector<uint64_t> ScannedFiles(const PlanSearch& search) {
+std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
   const BlobSet& blobs = search.version().blobs();
   std::vector<uint64_t> files;
   if (blobs.automatic_files() == 0 ||
-      !blobs.files().front().file->separation().returns_values() ||
+      !(NeedsValuesInTables(search.options()) ||
+        blobs.files().front().file->separation().returns_values()) ||
       search.space.max_budget <
           blobs.live_bytes() + search.conditions.left_by_reads) {
     return files;
@@ -124,7 +127,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   const double allowed =
       std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));
-  std::vector<uint64_t> files = ScannedFiles(search);
+  std::vector<uint64_t> files = ReturningFiles(search);
   if (files.empty()) {
     if (RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
       return std::nullopt;

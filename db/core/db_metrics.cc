@@ -158,6 +158,7 @@ void AddLiveTables(const Version& version, std::string_view family_name,
                          .blob_bytes = meta.blob_bytes});
       for (const BlobUse& use : meta.blob_files) {
         tables->back().blob_files.push_back(BlobPath("", use.file).substr(1));
+        tables->back().blob_file_bytes.push_back(use.file.size);
       }
     }
   }

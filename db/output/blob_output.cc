@@ -78,9 +78,10 @@ absl::StatusOr<const BlobFile*> BlobOutput::FileOf(
 absl::Status BlobOutput::AddReference(std::string_view value, AddEntry add) {
   BlobReference reference;
   if (!reference.Decode(value)) return MalformedBlobReferenceError();
-  LISSOM_ASSIGN_OR_RETURN(const BlobFile* const file, FileOf(reference));
   const size_t i = BlobUseIndex(uses_, reference.file);
-  if (i == uses_.size() || uses_[i].file.number != reference.file) {
+  if (i == uses_.size() || uses_[i].file.number != reference.file ||
+      !uses_[i].file.Holds(reference)) {
+    LISSOM_ASSIGN_OR_RETURN(const BlobFile* const file, FileOf(reference));
     // One place stays free for the table's own file.
     if ((uses_.size() + 1 >= options_.max_files ||
          ListsFile(options_.emptied, reference.file)) &&

@@ -307,8 +307,10 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
       (place != ValuePlace::kTable || MayDivide(input))) {
     return FlushOnce(deps, input, ValuePlace::kTable, /*saves_space=*/true);
   }
-  if (result.ok() && (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile))
-    deps.source.separation->NoteSeparated(input.memtables.front()->memory_bytes());
+  if (result.ok() &&
+      (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile))
+    deps.source.separation->NoteSeparated(
+        input.memtables.front()->memory_bytes());
   return result;
 }
 

@@ -116,7 +116,6 @@ absl::Status TableOutput::Add(const InternalKeyView& key,
   if (builder_ == nullptr) LISSOM_RETURN_IF_ERROR(StartTable());
   if (Expires(key.kind()) || IsApart(key.kind()) ||
       value.size() >= large_bytes_) [[unlikely]] {
-    bytes_until_measured_ = 0;
     return AddUnusual({key.user_key, trailer}, value, key.sequence());
   }
   bytes_until_measured_ -=
@@ -147,12 +146,16 @@ absl::Status TableOutput::AddCompressed(InternalKeyView key,
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
     const InternalKeyView& key, std::string_view value,
     SequenceNumber logged_sequence) {
+  const uint64_t weight = blobs_.table_weight();
   return blobs_.Add(
       key.kind(), value,
       [&](EntryKind kind, std::string_view stored) {
         const InternalKeyView entry = {key.user_key,
                                        PackTrailer(key.sequence(), kind)};
         NoteExpiry(entry, stored);
+        bytes_until_measured_ -= static_cast<int64_t>(
+            key.user_key.size() + stored.size() + sizeof key.trailer +
+            Excess(blobs_.table_weight(), weight));
         return builder_->Add(entry, stored);
       },
       logged_sequence);

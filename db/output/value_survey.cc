@@ -46,8 +46,8 @@ LargeValues SurveyValues(const KeyOrder& order, const Memtable& memtable,
          at < value.size(); at += stride) {
       const size_t size =
           std::min<uint64_t>({value.size(), kMaxPieceBytes, stride});
-      values.sample +=
-          value.substr(std::min<uint64_t>(at, value.size() - size), size);
+      // Pieces that overlap would look compressible.
+      values.sample += value.substr(at / size * size, size);
     }
     ++values.count;
     values.bytes += value.size();
@@ -83,11 +83,9 @@ bool IsCheapToRead(const LargeValues& values, const Version& version) {
 
 }  // namespace
 
-// A filter would read every value, and `ttl` promises that tables lose theirs.
 bool Separates(const ColumnFamilyOptions& options, const TableSource& source) {
   return options.min_blob_size == Options::kAutoBlobSize &&
-         options.compaction_filter_factory == nullptr &&
-         options.ttl <= absl::ZeroDuration() && source.separation->separates();
+         !NeedsValuesInTables(options) && source.separation->separates();
 }
 
 ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {

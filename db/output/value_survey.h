@@ -21,6 +21,12 @@ enum class ValuePlace : uint8_t {
 
 ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input);
 
+// Does the family need its values in tables, unless the user says otherwise? A
+// filter reads every value, and `ttl` limits how long any remains may stay.
+inline bool NeedsValuesInTables(const ColumnFamilyOptions& options) {
+  return options.compaction_filter_factory != nullptr ||
+         options.ttl > absl::ZeroDuration();
+}
 // May a job of this family write automatic blob files?
 bool Separates(const ColumnFamilyOptions& options, const TableSource& source);
 

@@ -106,6 +106,8 @@ struct LiveTable {
   // ".sst", and the others with ".blob".
   std::vector<std::string> blob_files = {};
   uint64_t blob_bytes = 0;  // The size of its values in these files.
+  // The whole size of each of these files, in the same order.
+  std::vector<uint64_t> blob_file_bytes = {};
 };
 
 class LISSOM_EXPORT DB final {

@@ -9,6 +9,20 @@
 namespace lissom {
 namespace {
 
+// A compaction decodes each reference several times. Decoder::ReadVarint64 is
+// not inline, and would take 10% of its time. False also above 63 bits.
+[[gnu::always_inline]] inline bool TakeVarint(std::string_view& in,
+                                              uint64_t& number) {
+  number = 0;
+  for (int shift = 0; shift < 63 && !in.empty(); shift += 7) {
+    const auto byte = static_cast<uint8_t>(in.front());
+    in.remove_prefix(1);
+    number |= uint64_t{byte & 0x7fu} << shift;
+    if (byte < 0x80) return true;
+  }
+  return false;
+}
+
 bool ReadKindAndNumber(Decoder& in, BlobFileInfo& file) {
   if (!in.ReadVarint64(&file.number)) return false;
   if (file.number != 0) return true;
@@ -39,19 +53,21 @@ void BlobReference::AppendTo(std::string* to) const {
 }
 
 bool BlobReference::Decode(std::string_view bytes) {
-  Decoder in(bytes);
-  expiry = 0;
-  checksum.reset();
-  if (!in.ReadVarint64(&file) || !in.ReadVarint64(&offset) ||
-      !in.ReadVarint32(&stored_size) || !in.ReadVarint32(&size) || file == 0) {
+  uint64_t stored = 0;
+  uint64_t raw = 0;
+  if (!TakeVarint(bytes, file) || !TakeVarint(bytes, offset) ||
+      !TakeVarint(bytes, stored) || !TakeVarint(bytes, raw) || file == 0 ||
+      (stored | raw) > UINT32_MAX) {
     return false;
   }
-  if (stored_size == 0) {
-    stored_size = size;
-    return HasValidSizes() && in.ReadFixed64(&checksum.emplace()) && in.empty();
-  }
-  if (!HasValidSizes()) return false;
-  return in.empty() || (in.ReadFixed64(&expiry) && expiry != 0 && in.empty());
+  size = static_cast<uint32_t>(raw);
+  stored_size = stored == 0 ? size : static_cast<uint32_t>(stored);
+  const bool has_word = bytes.size() == sizeof(uint64_t);
+  const uint64_t word = has_word ? DecodeFixed64(bytes.data()) : 0;
+  expiry = stored == 0 ? 0 : word;
+  checksum = stored == 0 ? std::optional(word) : std::nullopt;
+  return HasValidSizes() &&
+         (stored == 0 ? has_word : bytes.empty() || word != 0);
 }
 
 size_t BlobUseIndex(std::span<const BlobUse> uses, uint64_t number) {

@@ -63,7 +63,7 @@ void CoverTable(const Comparator& order, const LiveTable& table,
       std::max(file.largest_sequence, table.largest_sequence);
 }
 
-// Returns the automatic blob files of `tables` by name, without their sizes.
+// Returns the automatic blob files of `tables` by name.
 std::map<std::string, LiveTable> AutomaticFilesOf(
     const rocksdb_t& handle, const std::vector<LiveTable>& tables) {
   std::map<std::string, std::shared_ptr<const Comparator>> orders;
@@ -72,7 +72,8 @@ std::map<std::string, LiveTable> AutomaticFilesOf(
   }
   std::map<std::string, LiveTable> files;
   for (const LiveTable& table : tables) {
-    for (const std::string& name : table.blob_files) {
+    for (size_t i = 0; i < table.blob_files.size(); ++i) {
+      const std::string& name = table.blob_files[i];
       if (!name.ends_with(".sst")) continue;
       if (const auto found = files.find(name); found != files.end()) {
         auto& order = orders[table.family];
@@ -84,6 +85,7 @@ std::map<std::string, LiveTable> AutomaticFilesOf(
       files[name] = {.file_name = name,
                      .family = table.family,
                      .level = table.level,
+                     .bytes = table.blob_file_bytes[i],
                      .smallest_key = table.smallest_key,
                      .largest_key = table.largest_key,
                      .smallest_sequence = table.smallest_sequence,
@@ -97,24 +99,13 @@ std::map<std::string, LiveTable> AutomaticFilesOf(
 
 absl::StatusOr<std::vector<LiveTable>> ListSstFiles(
     const rocksdb_t& handle, const ColumnFamily* family) {
-  // A compaction may remove a file before its size is read, and then a new list
-  // no longer has it. But the writer may also have removed a file of a
-  // read-only database, which is listed with the size 0 in the end.
-  constexpr int kAttempts = 5;
-  for (int attempt = 1;; ++attempt) {
-    absl::StatusOr<std::vector<LiveTable>> tables =
-        family == nullptr ? handle.db->GetLiveTables()
-                          : handle.db->GetLiveTablesOf(*family);
-    if (!tables.ok()) return tables;
-    bool has_all_sizes = true;
-    for (auto& [name, file] : AutomaticFilesOf(handle, *tables)) {
-      const auto info = handle.files->GetFileInfo(handle.path + "/" + name);
-      file.bytes = info.ok() ? info->size : 0;
-      has_all_sizes = has_all_sizes && file.bytes != 0;
-      tables->push_back(std::move(file));
-    }
-    if (has_all_sizes || attempt == kAttempts) return tables;
-  }
+  absl::StatusOr<std::vector<LiveTable>> tables =
+      family == nullptr ? handle.db->GetLiveTables()
+                        : handle.db->GetLiveTablesOf(*family);
+  if (!tables.ok()) return tables;
+  for (auto& [name, file] : AutomaticFilesOf(handle, *tables))
+    tables->push_back(std::move(file));
+  return tables;
 }
 
 const rocksdb_livefiles_t* Livefiles(rocksdb_t* handle) {

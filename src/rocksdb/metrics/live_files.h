@@ -19,7 +19,7 @@ namespace lissom::rocksdb_c {
 // is null: first the SSTables, and then each automatic blob file once. Programs
 // copy and add up the listed files, so these must be among them. Such a file is
 // in the deepest level of the tables that refer to it, covers their keys and
-// sequence numbers, and has no entries. Cost: one stat call for each of them.
+// sequence numbers, and has no entries.
 absl::StatusOr<std::vector<LiveTable>> ListSstFiles(const rocksdb_t& handle,
                                                     const ColumnFamily* family);
 
