@@ -10,15 +10,15 @@ namespace lissom {
 namespace {
 
 // A compaction decodes each reference several times. Decoder::ReadVarint64 is
-// not inline, and would take 10% of its time. False also above 63 bits.
+// not inline, and would take 10% of its time.
 [[gnu::always_inline]] inline bool TakeVarint(std::string_view& in,
                                               uint64_t& number) {
   number = 0;
-  for (int shift = 0; shift < 63 && !in.empty(); shift += 7) {
+  for (int shift = 0; shift < 64 && !in.empty(); shift += 7) {
     const auto byte = static_cast<uint8_t>(in.front());
     in.remove_prefix(1);
     number |= uint64_t{byte & 0x7fu} << shift;
-    if (byte < 0x80) return true;
+    if (byte < 0x80) return shift < 63 || byte < 2;
   }
   return false;
 }
