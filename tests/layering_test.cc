@@ -90,6 +90,7 @@ const std::vector<std::vector<std::string>> kLayers = {
 
 // The folders of one layer do not include one another, with these exceptions.
 const std::set<std::pair<std::string, std::string>> kExceptions = {
+    {"db/data_files/", "db/wal/"},      // A WAL may become a blob file.
     {"db/version/", "db/data_files/"},  // It says which files a tree has.
     {"db/version/", "db/wal/"},         // A manifest is a log.
     {"db/metrics/", "db/data_files/"},  // Properties describe the files,

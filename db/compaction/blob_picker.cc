@@ -11,7 +11,7 @@
 // dead bytes are needed.
 //
 // The user has not agreed to spend space on automatic files, so a family with
-// these may have only 15% dead bytes. All of them are emptied into the tables
+// these is due at 15% dead bytes. All of them are emptied into the tables
 // once scans have paid for that (db/data_files/separation.h), or if the family
 // gets a compaction filter or a `ttl`.
 //
@@ -21,9 +21,8 @@
 // table out of level 0.
 #include <algorithm>
 #include <cstddef>
-#include <functional>
-#include <map>
 #include <set>
+#include <span>
 #include <utility>
 
 #include "db/compaction/rules.h"
@@ -63,7 +62,7 @@ std::set<uint64_t> StuckFiles(const PlanSearch& search) {
   return stuck;
 }
 
-// Returns the numbers of the deadest files, ascending. Together they free a
+// Returns the numbers of the deadest files, in that order. Together they free a
 // quarter of the dead bytes, and at least what rewriting all tables would cost.
 // None is deleted before its last value has moved, so the disk must have space
 // for all their live values.
@@ -91,8 +90,46 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
     dead += files[i].dead_bytes();
     taken.push_back(files[i].number);
   }
-  std::ranges::sort(taken);
   return taken;
+}
+
+// Does emptying the files free at least 5% as many bytes as it writes?
+bool AreWorthEmptying(const Version& version, std::span<const uint64_t> files) {
+  uint64_t dead = 0;
+  uint64_t written = 0;
+  for (const uint64_t number : files) {
+    dead += version.blobs().Find(number)->dead_bytes();
+    written += version.blobs().Find(number)->live_bytes;
+  }
+  for (int n = 0; n < Version::kLevels && written / 20 <= dead; ++n) {
+    for (const auto& table : version.level(n)) {
+      if (std::ranges::any_of(files, [&](uint64_t number) {
+            return FindBlobUse(table->meta().blob_files, number) != nullptr;
+          })) {
+        written += table->meta().size;
+      }
+    }
+  }
+  return written / 20 <= dead;
+}
+
+// Returns the files that should be emptied for their dead bytes, the deadest
+// first.
+std::vector<uint64_t> FilesWithGarbage(const PlanSearch& search) {
+  const Version& version = search.version();
+  const bool is_automatic = version.blobs().automatic_files() > 0;
+  // The keys and headers in an adopted WAL are dead from the start.
+  const double allowed =
+      std::clamp(1 - search.space.shortage, is_automatic ? 1.0 / 16 : 1.0 / 64,
+                 AllowedDeadRatio(search));
+  const bool is_due =
+      RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) > allowed;
+  // Tables would free even a small share of the family now, if that is cheap.
+  if (!is_due && !(is_automatic && search.space.shortage > 0)) return {};
+  std::vector<uint64_t> files =
+      DeadestFiles(version, allowed, search.space, StuckFiles(search));
+  if (!is_due && !AreWorthEmptying(version, files)) files.clear();
+  return files;
 }
 
 // Returns the files whose values should return to the tables, ascending. Hardly
@@ -102,7 +139,7 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
   std::vector<uint64_t> files;
   if (blobs.automatic_files() == 0 ||
       !(NeedsValuesInTables(search.options()) ||
-        blobs.files().front().file->separation().returns_values()) ||
+        blobs.separation().returns_values()) ||
       search.space.max_budget <
           blobs.live_bytes() + search.conditions.left_by_reads) {
     return files;
@@ -117,42 +154,35 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
 
 }  // namespace
 
+// Values that return make their files dead, but that work can always wait.
 bool IsBlobGarbageUrgent(const PlanSearch& search) {
   const Version& version = search.version();
   return RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) >
-         1.25 * AllowedDeadRatio(search);
+             1.25 * std::max(AllowedDeadRatio(search), 1.0 / 3) &&
+         ReturningFiles(search).empty();
 }
 
 MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
-  const double allowed =
-      std::clamp(1 - search.space.shortage, 1.0 / 64, AllowedDeadRatio(search));
   std::vector<uint64_t> files = ReturningFiles(search);
-  if (files.empty()) {
-    if (RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) <= allowed)
-      return std::nullopt;
-    files = DeadestFiles(version, allowed, search.space, StuckFiles(search));
-  }
-  // Take a table of the deadest file, so that this one is freed first.
-  std::multimap<double, std::pair<int, TablePtr>, std::greater<>> tables;
-  for (int n = kLastLevel; n >= 0; --n) {
-    for (const auto& table : version.level(n)) {
-      double rank = -1;
-      for (const BlobUse& use : table->meta().blob_files) {
-        if (!std::ranges::binary_search(files, use.file.number)) continue;
-        const BlobSet::Entry& file = *version.blobs().Find(use.file.number);
-        rank = std::max(rank, RatioOf(file.dead_bytes(), file.live_bytes));
+  if (files.empty()) files = FilesWithGarbage(search);
+  // Take a table of the first file, so that this one is freed first.
+  std::set<uint64_t> tried;
+  for (const uint64_t file : files) {
+    for (int n = kLastLevel; n >= 0; --n) {
+      for (const auto& table : version.level(n)) {
+        if (FindBlobUse(table->meta().blob_files, file) == nullptr ||
+            !tried.insert(table->meta().number).second) {
+          continue;
+        }
+        MaybePlan plan = search.ForTable(CompactionPlan::Reason::kBlobGarbage,
+                                         n, table, /*goes_down=*/false);
+        if (!plan.has_value()) continue;
+        plan->emptied_blob_files = files;
+        std::ranges::sort(plan->emptied_blob_files);
+        if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
       }
-      if (rank >= 0) tables.insert({rank, {n, table}});
     }
-  }
-  for (const auto& [rank, each] : tables) {
-    MaybePlan plan =
-        search.ForTable(CompactionPlan::Reason::kBlobGarbage, each.first,
-                        each.second, /*goes_down=*/false);
-    if (!plan.has_value()) continue;
-    plan->emptied_blob_files = files;
-    if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
   }
   return std::nullopt;
 }

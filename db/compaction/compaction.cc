@@ -160,9 +160,17 @@ uint64_t CompactionPlan::input_entries() const {
 
 uint64_t CompactionPlan::moved_blob_bytes() const {
   if (is_only_an_edit()) return 0;
+  uint64_t operands = 0;
+  for (const auto& table : inputs) operands += table->meta().merge_operands;
   uint64_t bytes = 0;
   for (const auto& table : tables()) {
     const TableMetadata& meta = table->meta();
+    // The result of a merge onto such a value goes into the table.
+    if (operands > 0 && meta.blob_bytes > 0 &&
+        meta.blob_files.back().file.is_automatic()) {
+      bytes += meta.blob_bytes;
+      continue;
+    }
     bytes += limits_blob_files
                  ? meta.blob_bytes
                  : BlobBytesIn(meta.blob_files, emptied_blob_files);

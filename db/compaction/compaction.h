@@ -120,6 +120,8 @@ struct CompactionPlan {
   // merge operator or a filter.
   std::vector<uint64_t> emptied_blob_files;
   std::vector<uint64_t> damaged_blob_files;
+  // A request moves the values of automatic files into such files again.
+  bool keeps_values_apart = false;
   // Any value may move, so that a new table refers to few blob files.
   bool limits_blob_files = false;
 

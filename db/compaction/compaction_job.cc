@@ -165,9 +165,10 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   options.blobs.damaged = plan.damaged_blob_files;
   if (plan.limits_blob_files)
     options.blobs.max_files = MaxBlobFilesOfTable(plan.version->blobs());
-  // The values that CompactRange moves return to their tables.
-  options.blobs.is_automatic =
-      plan.cancelled == nullptr && Separates(input.options, deps.source);
+  // Only the plans of CompactRange can be cancelled.
+  options.blobs.is_automatic = plan.cancelled != nullptr
+                                   ? plan.keeps_values_apart
+                                   : Separates(input.options, deps.source);
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   options.fill_indexes =
       WantsIndexesCached(deps.source, plan.version->TableBytes());

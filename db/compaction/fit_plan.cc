@@ -99,6 +99,8 @@ bool MayBorrow(const CompactionPlan& plan) {
 void StepSize::Add(const Version& version) {
   for (const BlobSet::Entry& file : version.blobs().files()) {
     input_bytes_ = std::max(input_bytes_, file.live_bytes);
+    if (file.file->info().is_automatic())
+      automatic_bytes_ = std::max(automatic_bytes_, file.live_bytes);
   }
   for (int n = kLastLevel; n >= 0; --n) {
     const LevelSummary& level = version.summary(n);

@@ -53,9 +53,12 @@ class StepSize {
   // be emptied. `flush_bytes`: the size of a table that level 0 will get.
   uint64_t bytes(uint64_t flush_bytes) const;
   uint64_t largest_table() const { return largest_table_; }
+  // The most that is live in any automatic blob file.
+  uint64_t automatic_bytes() const { return automatic_bytes_; }
 
  private:
   uint64_t largest_table_ = 0;
+  uint64_t automatic_bytes_ = 0;
   uint64_t input_bytes_ = 0;
   uint64_t table_bytes_ = 0;  // Of the largest table below level 0.
 };

@@ -21,14 +21,14 @@ constexpr size_t kMinMerged = LevelSummary::kRunTables;
 // may find nothing in a level makes plans for at most this many of its tables.
 constexpr size_t kMaxRankedTables = 256;
 
-// Returns the bytes of a table plus those of the entries that its tombstones
+// Returns the weight of a table plus that of the entries that its tombstones
 // will remove in the level `below`, if these have the average size there.
 double BytesWithHidden(const Version& version, const TableMetadata& table,
                        int below) {
   const uint64_t entries = version.summary(below).entries;
-  return static_cast<double>(table.size) +
+  return static_cast<double>(table.weight()) +
          static_cast<double>(table.Hides()) *
-             static_cast<double>(version.LevelBytes(below)) /
+             static_cast<double>(version.LevelWeight(below)) /
              static_cast<double>(std::max<uint64_t>(entries, 1));
 }
 
@@ -83,7 +83,7 @@ bool RewritesTooMuch(const PlanSearch& search, const CompactionPlan& plan) {
   for (const auto& table : plan.inputs) {
     const bool waits = search.Waits(table);
     brought += waits
-                   ? static_cast<double>(table->meta().size)
+                   ? static_cast<double>(table->meta().weight())
                    : BytesWithHidden(version, table->meta(), plan.output_level);
     all_wait = all_wait && waits;
   }

@@ -171,6 +171,7 @@ MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
     plan = maker.Down(Reason::kManual, level_, FirstChunk(maker, rest));
   }
   plan.emptied_blob_files = request_.emptied_blob_files;
+  plan.keeps_values_apart = request_.keeps_values_apart;
   return plan;
 }
 

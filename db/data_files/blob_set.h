@@ -60,6 +60,8 @@ class BlobSet {
   // The number and the size of the automatic files.
   uint64_t automatic_files() const { return automatic_files_; }
   uint64_t automatic_bytes() const { return automatic_bytes_; }
+  // That of the column family. Requires: the set is not empty.
+  Separation& separation() const { return files_.front().file->separation(); }
 
   // Returns the file of the reference. kDataLoss: it is not in the set, or has
   // no such place.

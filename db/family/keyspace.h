@@ -33,12 +33,12 @@
 #include <vector>
 
 #include "db/compaction/compaction_scheduler.h"
+#include "db/data_files/logged_values.h"
 #include "db/db_mutex.h"
 #include "db/family/compression_step.h"
 #include "db/memtable/memtable.h"
 #include "db/read/reader.h"
 #include "db/version/version_set.h"
-#include "db/wal/logged_values.h"
 #include "db/write/write_throttle.h"
 #include "lissom/metrics.h"
 #include "lissom/options.h"

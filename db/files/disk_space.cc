@@ -44,7 +44,8 @@ SpaceSizes DiskSpace::sizes() const {
           .all_buffers = share,
           .flushed = reserve_.flushed(),
           .promised = promised_bytes_,
-          .held_step = step_bytes_};
+          .held_step = step_bytes_,
+          .blob_step = blob_step_bytes_};
 }
 
 SpaceSizes DiskSpace::MeasureFree() {

@@ -87,6 +87,7 @@ class DiskSpace final : private DiskReserve::Policy {
   bool reserves_step() const { return reserves_step_; }
   void ReserveStep() { reserves_step_ = true; }
   void SetStepBytes(uint64_t bytes) { step_bytes_ = bytes; }
+  void SetBlobStepBytes(uint64_t bytes) { blob_step_bytes_ = bytes; }
   // What all memtables may contain, if that is not as in the options.
   void set_memtable_share(uint64_t bytes) { memtable_share_ = bytes; }
   // Fits the reserve to what a flush has left, after the removal of its logs.
@@ -113,6 +114,7 @@ class DiskSpace final : private DiskReserve::Policy {
   std::atomic<uint64_t> families_{0};
   std::atomic<uint64_t> unlogged_bytes_{0};
   std::atomic<uint64_t> step_bytes_{0};
+  std::atomic<uint64_t> blob_step_bytes_{0};
   std::atomic<uint64_t> memtable_share_{0};
   std::atomic<bool> reserves_step_{false};
   std::atomic<uint64_t> beside_flush_{0};  // The other parts of the reserve.

@@ -74,6 +74,9 @@ void DivideReserve(const SpaceSizes& sizes, SpaceBudget& budget) {
                     std::min({sizes.held_step, sizes.tables, kMaxHeldStep,
                               std::max(budget.max_step,
                                        kBuffersInStep * sizes.write_buffer)});
+  // A blob file frees nothing until all its live values have been copied, and
+  // their new records and tables need a little more.
+  budget.for_step = std::max(budget.for_step, sizes.blob_step / 8 * 9);
 
   // A reserve that has never been complete must still give deletes a part.
   const uint64_t for_open =

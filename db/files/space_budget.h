@@ -39,6 +39,7 @@ struct SpaceSizes {
   uint64_t flushed = 0;      // What running flushes have written so far.
   uint64_t promised = 0;     // What running compactions and copies may write.
   uint64_t held_step = 0;    // A step that the reserve must hold (frees_space).
+  uint64_t blob_step = 0;    // The most that is live in an automatic blob file.
   bool writes_wait = false;  // For space, on the disk or under the limit.
 };
 

@@ -90,7 +90,8 @@ bool CompactionManager::HasSpaceForGarbage(uint64_t flush_bytes) {
   const SpaceBudget budget = BudgetOf(Sizes());
   return deps_.options.max_space_bytes == 0 && !quota_is_near_ &&
          budget.shortage == 0 &&
-         budget.max_budget >= deps_.space.table_bytes() / 2 + 16 * flush_bytes;
+         budget.target_budget >=
+             deps_.space.table_bytes() / 2 + 16 * flush_bytes;
 }
 
 void CompactionManager::NoteIdle(SequenceNumber sequence) {

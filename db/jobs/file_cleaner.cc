@@ -116,7 +116,11 @@ void FileCleaner::AwaitRemovals() {
 }
 
 void FileCleaner::CountSpace() {
-  if (deps_.space.reserves_step()) CountStep();
+  if (deps_.space.reserves_step() || deps_.versions.BlobFileBytes() > 0) {
+    CountStep();
+  } else {
+    deps_.space.SetBlobStepBytes(0);
+  }
   deps_.space.CountTables(
       deps_.versions, remover_.unremoved_bytes() + deps_.logs.kept().bytes());
   if (const SpaceSizes sizes = deps_.space.sizes(); sizes.limit != 0) {
@@ -132,7 +136,9 @@ void FileCleaner::CountStep() {
     step.Add(*family->keyspace().version());
     ++calls_until_count_;
   });
-  deps_.space.SetStepBytes(step.bytes(/*flush_bytes=*/0));
+  deps_.space.SetBlobStepBytes(step.automatic_bytes());
+  if (deps_.space.reserves_step())
+    deps_.space.SetStepBytes(step.bytes(/*flush_bytes=*/0));
 }
 
 // Reads may still use tables that an edit has removed. This has the iterators

@@ -103,8 +103,8 @@ struct RangeCompaction {
   // Nothing says which keys the remains in such a file belong to. A thorough
   // call takes all files, because an adopted WAL may also have log data.
   absl::Status EmptyAutomaticFiles() {
-    const bool takes_all =
-        is_thorough() || keyspace_.CopyOfOptions().min_blob_size == 0;
+    const size_t min_size = keyspace_.CopyOfOptions().min_blob_size;
+    const bool takes_all = is_thorough() || min_size == 0;
     std::vector<uint64_t> files;
     {
       const BorrowedVersion version(deps_.cleaner, keyspace_);
@@ -117,7 +117,8 @@ struct RangeCompaction {
     }
     Separation& separation = *keyspace_.source().separation;
     if (!files.empty()) separation.Stop();
-    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles(files, /*everywhere=*/true));
+    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles(files, /*everywhere=*/true,
+                                          min_size == Options::kAutoBlobSize));
     if (!begin_.has_value() && !end_.has_value()) separation.Restart();
     return absl::OkStatus();
   }
@@ -150,9 +151,11 @@ struct RangeCompaction {
   }
 
   // A blob file stays until its last value has moved. So each request empties
-  // only as many files as the disk has space for.
+  // only as many files as the disk has space for. If there are several, each
+  // would write again what the earlier ones have put into the tables. So unless
+  // the user has set min_blob_size, the values then go into new files.
   absl::Status EmptyBlobFiles(const std::vector<uint64_t>& files,
-                              bool everywhere) {
+                              bool everywhere, bool may_keep_apart = false) {
     for (size_t next = 0; next < files.size();) {
       if (next > 0) LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
       std::vector<uint64_t> some;
@@ -176,7 +179,9 @@ struct RangeCompaction {
                        [some](const TableMetadata& table) {
                          return BlobBytesIn(table.blob_files, some) > 0;
                        },
-                   .emptied_blob_files = some}));
+                   .emptied_blob_files = some,
+                   .keeps_values_apart =
+                       may_keep_apart && some.size() < files.size()}));
     }
     return absl::OkStatus();
   }

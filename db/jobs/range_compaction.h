@@ -13,7 +13,8 @@
 // Each step works on a set of files to which concurrent writes add nothing, so
 // the call ends however much is written.
 //
-// The values of automatic blob files return to their tables. A call with bounds
+// The values of automatic blob files return to their tables, if the disk has
+// space for all at once. A call with bounds
 // may have to rewrite most of the family for that. So that it happens only
 // once, flushes then stop separating values until a call without bounds.
 //

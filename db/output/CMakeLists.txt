@@ -4,5 +4,5 @@ lissom_library(output
     table_output.cc value_rules.cc
   COLD cache_use.cc covers.cc flush_job.cc job_packing.cc limited_file.cc sequence_slice.cc table_cuts.cc
     value_survey.cc
-  DEPS lissom::wal lissom::version lissom::data_files lissom::history lissom::memtable lissom::filename
+  DEPS lissom::version lissom::data_files lissom::history lissom::memtable lissom::filename
     lissom::table lissom::util)

@@ -35,18 +35,19 @@
 #include "absl/status/statusor.h"
 #include "db/data_files/blob_set.h"
 #include "db/data_files/blob_writer.h"
-#include "db/wal/logged_values.h"
+#include "db/data_files/logged_values.h"
 #include "lissom/options.h"
 #include "table/format/blob_reference.h"
 #include "table/format/internal_key.h"
 
 namespace lissom {
 
-// For BlobOutputOptions::max_files. A table with automatic files stands for
-// fewer values (BlobWeight), so each of its files costs more memory in a list.
-// But their values are often in the order of their arrival, and slow to move.
+// For BlobOutputOptions::max_files. The values of automatic files are often in
+// the order of their arrival, and so are slow to move. Flushes stop separating
+// before the longer lists take too much memory.
 inline size_t MaxBlobFilesOfTable(const BlobSet& files) {
-  return files.automatic_files() == 0 ? 128 : 1024;
+  return files.automatic_files() > 0 && files.separation().separates() ? 1024
+                                                                       : 128;
 }
 
 // What it points to must outlive the output. Lists of files ascend.

@@ -81,6 +81,18 @@ bool IsCheapToRead(const LargeValues& values, const Version& version) {
   return values.bytes >= values.count * kLargeRead || adopted < memory / 2;
 }
 
+// With random keys each table lists many files. These lists cannot be evicted.
+bool ListsTakeTooMuch(const Version& version, const BlockCache& cache) {
+  constexpr size_t kAlwaysAllowed = size_t{4} << 20;
+  size_t uses = 0;
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.level(n))
+      uses += table->meta().blob_files.size();
+  }
+  return uses * sizeof(BlobUse) >
+         std::max(cache.capacity() / 4, kAlwaysAllowed);
+}
+
 }  // namespace
 
 bool Separates(const ColumnFamilyOptions& options, const TableSource& source) {
@@ -105,6 +117,10 @@ ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
       SurveyValues(deps.source.order, memtable, input.wal);
   if (values.bytes < std::max(kMinSeparatedBytes, bytes / 2) ||
       Compresses(values.sample, input.options)) {
+    return ValuePlace::kTable;
+  }
+  if (ListsTakeTooMuch(*input.version, *deps.source.cache)) {
+    deps.source.separation->Stop();
     return ValuePlace::kTable;
   }
   // All other bytes of the WAL are garbage from the start.

@@ -74,14 +74,17 @@ void BlobReader::Resolve(std::span<LookupRequest> requests,
   }
 }
 
+bool ShownBlob::IsSample() const {
+  return is_slow_step() && IsBlobStepSample(reference_);
+}
+
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
-                             bool forward, bool* is_sample) {
-  BlobRead read = {.reference = reference_, .bypasses_cache = scanning_};
+                             bool forward) {
+  BlobRead read = {.reference = reference_, .bypasses_cache = is_slow_step()};
   reader.Read(std::span(&read, 1));
   if (!read.status.ok()) return std::move(read.status);
   value_ = std::move(read.value);
   if (!read.from_file) return absl::OkStatus();
-  *is_sample = scanning_ && IsBlobStepSample(reference_);
   if (!scanning_ || forward_ != forward) {
     scanning_ = true;
     forward_ = forward;

@@ -78,9 +78,9 @@ class ShownBlob {
   // If `scan` is not null, the values that come next in it are requested, from
   // the second value on that is not in the cache. Requires: `forward` is the
   // direction of its last move.
-  // Sets *is_sample if this step is one for ChargeBlobStep.
-  absl::Status Load(const BlobReader& reader, EntryCursor* scan, bool forward,
-                    bool* is_sample);
+  absl::Status Load(const BlobReader& reader, EntryCursor* scan, bool forward);
+  // Will the next Load be a sample for ChargeBlobStep?
+  bool IsSample() const;
   // Call this at a seek, after which the iterator may read only one value.
   void EndScan() { scanning_ = false; }
   // Empty until it is loaded.
@@ -89,6 +89,9 @@ class ShownBlob {
   }
 
  private:
+  // Is this a step of a scan that would be much quicker in a table?
+  bool is_slow_step() const { return scanning_ && reference_.size < 16 << 10; }
+
   BlobReference reference_;
   Ref<const BlobValue> value_ = nullptr;
   bool scanning_ = false;  // A value came from a file since EndScan.

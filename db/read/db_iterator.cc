@@ -678,11 +678,16 @@ class DbIterator final : public Iterator {
   // After an error, sets the status and returns false.
   [[gnu::noinline]] bool LoadBlob() {
     if (!core_->mark.open()) return Check(core_->EndError());
-    bool is_sample = false;
-    absl::Status status = blob_.Load(
-        {*point_.view, table_options_, core_->metrics},
-        allows_unprepared_ ? nullptr : &inner_, !reverse_, &is_sample);
-    if (is_sample) ChargeBlobStep(*core_, point_.view->version());
+    const bool is_sample = blob_.IsSample() && core_->clock != nullptr;
+    const absl::Duration start =
+        is_sample ? core_->clock->Monotonic() : absl::ZeroDuration();
+    absl::Status status =
+        blob_.Load({*point_.view, table_options_, core_->metrics},
+                   allows_unprepared_ ? nullptr : &inner_, !reverse_);
+    if (is_sample) {
+      ChargeBlobStep(*core_, point_.view->version(),
+                     core_->clock->Monotonic() - start);
+    }
     return Check(std::move(status));
   }
 

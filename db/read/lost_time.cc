@@ -164,18 +164,24 @@ void ChargeTombstones(IteratorCore& core, const View& view,
 }
 
 bool IsBlobStepSample(const BlobReference& reference) {
-  constexpr uint32_t kLargeValue = 16 << 10;
   constexpr uint64_t kGoldenRatio = 0x9e3779b97f4a7c15;
-  return reference.size < kLargeValue &&
-         (reference.offset + reference.file) * kGoldenRatio <
-             UINT64_MAX / kBlobStepsPerSample;
+  return (reference.offset + reference.file) * kGoldenRatio <
+         UINT64_MAX / kBlobStepsPerSample;
 }
 
-void ChargeBlobStep(IteratorCore& core, const Version& version) {
+void ChargeBlobStep(IteratorCore& core, const Version& version,
+                    absl::Duration read_time) {
+  // A longer read has waited for the disk. The limit is for a thread that was
+  // only interrupted.
+  const auto waited = static_cast<uint64_t>(
+      read_time < absl::Microseconds(20)
+          ? 0
+          : std::min(read_time, absl::Microseconds(200)) / kTimeUnit);
   const BlobSet& blobs = version.blobs();
   if (blobs.automatic_files() > 0 &&
-      blobs.files().front().file->separation().AddLostTime(
-          kBlobStepsPerSample * kBlobStepTime, blobs.automatic_bytes())) {
+      blobs.separation().AddLostTime(
+          kBlobStepsPerSample * (kBlobStepTime + waited),
+          blobs.automatic_bytes())) {
     core.NoteSlowReads();
   }
 }

@@ -50,11 +50,13 @@ void ChargeTombstones(IteratorCore& core, const View& view,
                       const KeyBounds& bounds, size_t source,
                       const InternalKeyView& key, uint64_t skipped_in_move);
 
-// A scan has read a value from a blob file, which takes longer than a step in a
-// table unless the value is large. The time counts for the whole family
+// A scan has read a small value from a blob file, which takes longer than a
+// step in a table. The time counts for the whole family
 // (db/data_files/separation.h). The place of a value decides if it is a sample.
+// Only this estimate uses a clock, because no count shows a wait for the disk.
 bool IsBlobStepSample(const BlobReference& reference);
-void ChargeBlobStep(IteratorCore& core, const Version& version);
+void ChargeBlobStep(IteratorCore& core, const Version& version,
+                    absl::Duration read_time);
 
 }  // namespace lissom
 

@@ -3,8 +3,8 @@
 // any value, and takes at most 1/16 as much memory as the WAL has bytes.
 //
 // Threads: thread-compatible.
-#ifndef LISSOM_DB_WAL_LOGGED_VALUES_H_
-#define LISSOM_DB_WAL_LOGGED_VALUES_H_
+#ifndef LISSOM_DB_DATA_FILES_LOGGED_VALUES_H_
+#define LISSOM_DB_DATA_FILES_LOGGED_VALUES_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -54,4 +54,4 @@ class LoggedValues {
 
 }  // namespace lissom
 
-#endif  // LISSOM_DB_WAL_LOGGED_VALUES_H_
+#endif  // LISSOM_DB_DATA_FILES_LOGGED_VALUES_H_
