@@ -33,7 +33,7 @@ constexpr Share kTightBelow = {.one_in = 4};
 constexpr Share kShortBelow = {.one_in = 16};
 constexpr Share kBesideKeptLogs = {.one_in = 8};
 // Of the reserve.
-constexpr Share kSurplus = {0, 4, 16 * kMiB};
+constexpr Share kSurplus = {0, 4, 4 * kMiB};
 // Of the space that the database uses and could use.
 constexpr Share kMaxStep = {.one_in = 5};
 constexpr Share kMaxTable = {.one_in = 64};

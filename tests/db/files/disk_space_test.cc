@@ -122,6 +122,12 @@ TEST_F(DiskSpaceTest, SpaceIsShortestWhenPutsWaitForTheLimit) {
   EXPECT_EQ(With(space, {.writes_wait = true}).shortage, 1);
 }
 
+TEST_F(DiskSpaceTest, ALargeReserveGrowsInStepsOfFourMebibytes) {
+  DiskSpace space = SpaceWithLimit(0);
+  Refill(space, 100 * kMiB);
+  EXPECT_EQ(reserve_.held(), space.WantedReserve(100 * kMiB) + 4 * kMiB);
+}
+
 TEST_F(DiskSpaceTest, TheReserveShrinksWithTheLogs) {
   DiskSpace space = SpaceWithLimit(0);
   Refill(space, 100 * kMiB);
