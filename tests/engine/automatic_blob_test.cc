@@ -672,6 +672,86 @@ TEST_F(AutomaticBlobTest, GarbageIsCollectedAbove15Percent) {
   ExpectIntact();
 }
 
+TEST_F(AutomaticBlobTest, Level0GoesDownOntoTablesThatHaveTheirValues) {
+  options_.disable_auto_compactions = false;
+  options_.adaptive_compaction = false;
+  Create();
+  Put(0, 4 * kKeys);
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  const uint64_t bytes = db_->GetMetrics().table_bytes;
+  for (int file = 0; file < 4; ++file) {
+    for (int i = file; i < 4 * kKeys; i += 4) Put(i, 1);
+    Settle();
+  }
+  EXPECT_EQ(AutomaticFiles(), 4u);
+  EXPECT_LT(db_->GetMetrics().table_bytes, bytes / 10);
+  ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, AnIdleDatabaseFreesOneFileThatIsMostlyDead) {
+  CompactEagerly();
+  Create();
+  for (int file = 0; file < 16; ++file) {
+    Put(file * kKeys, kKeys, 3 * kValueBytes);
+    Settle();
+  }
+  for (int i = 10; i < kKeys; ++i) Delete(i);
+  Settle();
+  const uint64_t dead = db_->GetMetrics().dead_blob_bytes;
+  EXPECT_GT(dead, 3 * kValueBytes * 90);
+  for (int minute = 0; minute < 3; ++minute) {
+    clock_->Advance(absl::Minutes(1));
+    ASSERT_OK(db_->WaitForIdle());
+  }
+  EXPECT_LT(db_->GetMetrics().dead_blob_bytes, dead / 4);
+  ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, WithLittleSpaceCompactRangeWritesEachValueOnce) {
+  constexpr int kFiles = 24;
+  Create();
+  for (int file = 0; file < kFiles; ++file) {
+    for (int i = 0; i < kKeys; ++i) Put(i * kFiles + file, 1);
+    Settle();
+  }
+  const uint64_t bytes = db_->GetMetrics().blob_file_bytes;
+  disk_->set_capacity(disk_->used() + bytes / 4);
+  const uint64_t before = faults_->bytes_appended(IoContext::Kind::kTable);
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  EXPECT_LT(faults_->bytes_appended(IoContext::Kind::kTable) - before,
+            bytes + bytes / 4);
+  EXPECT_EQ(db_->GetMetrics().dead_blob_bytes, 0u);
+  ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, DeletesFreeSpaceOnADiskThatAnotherProgramHasFilled) {
+  constexpr int kFiles = 4;
+  constexpr int kValues = 8 * kKeys;  // Of each file.
+  CompactEagerly();
+  Create();
+  for (int file = 0; file < kFiles; ++file) {
+    for (int i = 0; i < kValues; ++i) Put(i * kFiles + file, 1);
+    Settle();
+  }
+  const uint64_t bytes = db_->GetMetrics().blob_file_bytes;
+  disk_->set_capacity(disk_->used());
+  for (int i = 0; i < kFiles * kValues / 5; ++i) Delete(i);
+  Settle();
+  EXPECT_LT(db_->GetMetrics().blob_file_bytes, bytes / 10 * 9);
+  EXPECT_TRUE(ContentOf(*db_) == model_);
+}
+
+TEST_F(AutomaticBlobTest, ValuesReturnWhenTheFamilyGetsATtl) {
+  CompactEagerly();
+  Create();
+  Put(0);
+  EXPECT_EQ(Flush(), kAdopted);
+  ASSERT_OK(db_->SetOptions({{"ttl", "24h"}}));
+  ASSERT_OK(db_->WaitForIdle());
+  EXPECT_EQ(AutomaticFiles(), 0u);
+  ExpectIntact();
+}
+
 TEST_F(AutomaticBlobTest, RepeatedScansBringValuesBackIntoTablesOnce) {
   const auto load = [this](int first) {
     for (int i = first; i < first + 1000; ++i)
