@@ -119,7 +119,7 @@ class AutomaticBlobTest : public testing::Test {
   AutomaticBlobTest() {
     options_.create_if_missing = true;
     options_.clock = clock_;
-    options_.executor = std::make_shared<SimulatedExecutor>(seed_, clock_);
+    options_.executor = executor_;
     options_.info_log = std::make_shared<NullLogger>();
     options_.random_seed = seed_ | 1;
     options_.memory_budget = 256 * kMiB;
@@ -242,6 +242,8 @@ class AutomaticBlobTest : public testing::Test {
   const uint64_t seed_ = TestSeed();
   Random random_{seed_};
   const std::shared_ptr<ManualClock> clock_ = std::make_shared<ManualClock>();
+  const std::shared_ptr<SimulatedExecutor> executor_ =
+      std::make_shared<SimulatedExecutor>(seed_, clock_);
   bool records_operations_ = false;
   std::shared_ptr<MemoryFileSystem> memory_;
   std::shared_ptr<SmallDisk> disk_;
@@ -699,9 +701,10 @@ TEST_F(AutomaticBlobTest, AnIdleDatabaseFreesOneFileThatIsMostlyDead) {
   Settle();
   const uint64_t dead = db_->GetMetrics().dead_blob_bytes;
   EXPECT_GT(dead, 3 * kValueBytes * 90);
-  for (int minute = 0; minute < 3; ++minute) {
-    clock_->Advance(absl::Minutes(1));
-    ASSERT_OK(db_->WaitForIdle());
+  for (int look = 0; look < 30; ++look) {
+    clock_->Advance(absl::Seconds(5));
+    while (executor_->RunOne()) {
+    }
   }
   EXPECT_LT(db_->GetMetrics().dead_blob_bytes, dead / 4);
   ExpectIntact();
@@ -874,7 +877,7 @@ TEST_F(AutomaticBlobTest, ADiskHoldsAsManyValuesAsWithTablesAndCanBeEmptied) {
   std::vector<int> accepted;
   for (const size_t min_blob_size : {size_t{0}, Options::kAutoBlobSize}) {
     options_.min_blob_size = min_blob_size;
-    Create(20 * kMiB);
+    Create(40 * kMiB);
     int count = 0;
     absl::Status status;
     while ((status = db_->Put({}, Key(count), NewValue(count, kBytes))).ok())
