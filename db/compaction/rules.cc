@@ -26,8 +26,12 @@ MaybePlan FreePlanOfRequest(PlanSearch& search) {
 bool SpaceComesFirst(const PlanSearch& search) {
   return search.space.shortage > 0 && !search.Level0IsLong();
 }
+// Level 0 hides more garbage. With automatic files it need not become long to
+// slow writes down (blob_pressure.h).
 bool BlobsComeFirst(const PlanSearch& search) {
-  return IsBlobGarbageUrgent(search) && !search.Level0IsLong();
+  const bool is_automatic = search.version().blobs().automatic_files() > 0;
+  return IsBlobGarbageUrgent(search) &&
+         !(is_automatic ? search.Level0IsOverdue() : search.Level0IsLong());
 }
 
 // While a due level waits for running plans, less urgent plans do not start,

@@ -2,7 +2,18 @@
 
 #include <algorithm>
 
+#include "db/compaction/blob_pressure.h"
+
 namespace lissom {
+namespace {
+
+// No job frees space at a rate that could be measured. At the pressures 0.1,
+// 0.5 and 0.9, this allows 576, 64 and 7 MiB per second.
+double RateWhileSpaceIsFreed(double pressure) {
+  return (64 << 20) * (1 - pressure) / pressure;
+}
+
+}  // namespace
 
 bool Slowdown::WaitsForCompactions(Keyspace& keyspace) {
   if (keyspace.compactions().running() > 0) return true;
@@ -53,20 +64,27 @@ std::optional<Slowdown::Rate> Slowdown::RateOf(Keyspace& keyspace, bool low_pri,
     room = std::min(room, std::max(level0, 1.0) * table / 2);
   if (!no_slowdown || !pressure.is_catching_up)
     limit(StallCause::kLevel0Files, pressure.level0, room, throttle.level0);
-  limit(StallCause::kPendingCompaction, pressure.pending,
-        (1 - pressure.pending) * 2 *
-            options.level0_file_num_compaction_trigger * table,
-        throttle.level0);
+  const double garbage =
+      BlobGarbagePressure(*version, options, keyspace.write_buffer_size());
+  // The higher of the two is in pressure.pending.
+  if (pressure.pending > garbage) {
+    limit(StallCause::kPendingCompaction, pressure.pending,
+          (1 - pressure.pending) * 2 *
+              options.level0_file_num_compaction_trigger * table,
+          throttle.level0);
+  } else if (garbage >= WriteThrottle::kMinPressure) {
+    const double rate = RateWhileSpaceIsFreed(garbage);
+    if (!lowest.has_value() || rate < lowest->bytes_per_second)
+      lowest = {StallCause::kPendingCompaction, rate};
+  }
   return lowest;
 }
 
-// No job frees space at a rate that could be measured. At the pressures 0.1,
-// 0.5 and 0.9, this allows 576, 64 and 7 MiB per second.
 std::optional<Slowdown::Rate> Slowdown::RateNearSpaceLimit() const {
   const double pressure =
       std::min(deps_.state.throttle().pressure(StallCause::kSpaceLimit), 0.99);
   if (pressure == 0) return std::nullopt;
-  return Rate{StallCause::kSpaceLimit, (64 << 20) * (1 - pressure) / pressure};
+  return Rate{StallCause::kSpaceLimit, RateWhileSpaceIsFreed(pressure)};
 }
 
 uint64_t Slowdown::DelayedRate(Keyspace& keyspace) {

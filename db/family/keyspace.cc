@@ -5,6 +5,8 @@
 #include <iterator>
 #include <utility>
 
+#include "db/compaction/blob_pressure.h"
+
 namespace lissom {
 namespace {
 
@@ -109,6 +111,9 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
           static_cast<double>(compactions_.PendingBytes(version)),
           static_cast<double>(pending),
           static_cast<double>(options.hard_pending_compaction_bytes_limit))};
+  pressure.pending =
+      std::max(pressure.pending,
+               BlobGarbagePressure(version, options, write_buffer_size()));
   pressure.is_catching_up =
       pressure.level0 <= 0 && throttle_ != nullptr && throttle_->is_catching_up;
   if (pressure.is_catching_up) pressure.level0 = WriteThrottle::kMinPressure;

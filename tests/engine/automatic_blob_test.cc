@@ -674,6 +674,30 @@ TEST_F(AutomaticBlobTest, GarbageIsCollectedAbove15Percent) {
   ExpectIntact();
 }
 
+TEST_F(AutomaticBlobTest, MuchGarbageSlowsWritesDownUntilItIsCollected) {
+  constexpr int kFiles = 16;
+  options_.write_buffer_size = kMiB;
+  CompactEagerly();
+  Create();
+  for (int file = 0; file < kFiles; ++file) {
+    Put(file * kKeys);
+    Settle();
+  }
+  for (int i = 0; i < kFiles * kKeys; ++i) {
+    if (i % 4 != 0) Delete(i);
+  }
+  uint64_t lowest_rate = UINT64_MAX;
+  SyncPoints::Set("CompactionManager:BeforePick", [&] {
+    const uint64_t rate = db_->GetMetrics().delayed_write_rate;
+    if (rate != 0) lowest_rate = std::min(lowest_rate, rate);
+  });
+  Settle();
+  SyncPoints::ClearAll();
+  EXPECT_EQ(lowest_rate, 64 * kMiB);
+  EXPECT_EQ(db_->GetMetrics().delayed_write_rate, 0u);
+  ExpectIntact();
+}
+
 TEST_F(AutomaticBlobTest, Level0GoesDownOntoTablesThatHaveTheirValues) {
   options_.disable_auto_compactions = false;
   options_.adaptive_compaction = false;
