@@ -6,10 +6,10 @@
 //             --scans have lost too much time--> values return to the tables
 //
 // Scans have lost too much time when that exceeds what flushes have saved
-// meanwhile, plus the time of moving all values. So no sequence of calls costs
-// much more than twice what the better place would have cost.
+// meanwhile, plus the time of moving all values. This limits what scans lose, but
+// only if the disk has enough free space for the values to return.
 //
-// It is only in memory, so each Open begins anew.
+// This state is not stored on disk, so each Open resets it.
 // Threads: thread-safe. The members are relaxed, because they only guide jobs.
 #ifndef LISSOM_DB_DATA_FILES_SEPARATION_H_
 #define LISSOM_DB_DATA_FILES_SEPARATION_H_
