@@ -1,6 +1,9 @@
 // With default options, a flush keeps large values that do not compress out of
 // its table (docs/large-values.md). It adopts the WAL as their blob file, or
 // copies them into a new one. promises_test checks the erasure from such files.
+//
+// The cases stay in one file because they all share its fixture, which has the
+// simulated disk and the model. They also cover db/output/value_survey.cc.
 #include <algorithm>
 #include <atomic>
 #include <cerrno>
