@@ -6,8 +6,8 @@
 //             --scans have lost too much time--> values return to the tables
 //
 // Scans have lost too much time when that exceeds what flushes have saved
-// meanwhile, plus the time of moving all values. This limits what scans lose, but
-// only if the disk has enough free space for the values to return.
+// meanwhile, plus the time of moving all values. This limits what scans lose,
+// but only if the disk has enough free space for the values to return.
 //
 // This state is not stored on disk, so each Open resets it.
 // Threads: thread-safe. The members are relaxed, because they only guide jobs.
