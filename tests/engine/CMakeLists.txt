@@ -1,8 +1,12 @@
 # Tests of whole databases, through the public API.
 lissom_test(adaptive_compaction_test DEPS lissom::db TIMEOUT 900)
 lissom_test(allocation_test DEPS lissom::db ALONE THREADS)
+lissom_test(automatic_blob_compaction_test DEPS lissom::db TIMEOUT 900 COMPUTES)
+lissom_test(automatic_blob_crash_test DEPS lissom::db TIMEOUT 900 COMPUTES)
+lissom_test(automatic_blob_fault_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_repair_test DEPS lissom::db lissom::filename)
-lissom_test(automatic_blob_test DEPS lissom::db TIMEOUT 900 COMPUTES THREADS_IN Concurrent)
+lissom_test(automatic_blob_test DEPS lissom::db TIMEOUT 900 COMPUTES)
+lissom_test(automatic_blob_wal_test DEPS lissom::db TIMEOUT 900 COMPUTES THREADS_IN Concurrent)
 lissom_test(bad_input_test DEPS lissom::db lissom::filename)
 lissom_test(bounded_disk_test DEPS lissom::db TIMEOUT 900)
 lissom_test(bounded_disk_writers_test DEPS lissom::db TIMEOUT 900 THREADS)

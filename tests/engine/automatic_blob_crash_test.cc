@@ -1,0 +1,106 @@
+// Power loss and kills after each file operation of the jobs that write or
+// remove automatic blob files. The memtables of crash_test are too small to get
+// such files.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
+#include "gtest/gtest.h"
+#include "lissom/db.h"
+#include "lissom/testing/fault_injection_file_system.h"
+#include "lissom/testing/memory_file_system.h"
+#include "tests/engine/automatic_blob_fixture.h"
+#include "tests/support/expect_ok.h"
+#include "tests/support/test_env.h"
+
+namespace lissom::automatic_blob::crash_test {
+namespace {
+
+class AutomaticBlobCrashTest : public AutomaticBlobTest {
+ protected:
+  // The state after a write, and the operations of the file system at which the
+  // write had begun, had returned, and was known to be durable.
+  struct State {
+    Content content;
+    size_t begun = 0;
+    size_t acknowledged = 0;
+    size_t durable = SIZE_MAX;
+  };
+
+  void WriteValues(int first, bool sync) {
+    WriteBatch batch;
+    for (int i = first; i < first + 6; ++i) {
+      batch.Put(Key(i), NewValue(i, 16'000));
+    }
+    const size_t begun = memory_->operation_count();
+    ASSERT_OK(db_->Write({.sync = sync}, batch));
+    const size_t now = memory_->operation_count();
+    states_.push_back({model_, begun, now, sync ? now : SIZE_MAX});
+  }
+
+  // The second flush leaves the first file 75% dead, so it is collected.
+  void RunScript() {
+    for (const int batches : {4, 3}) {
+      for (int i = 0; i < batches; ++i) WriteValues(6 * i, /*sync=*/i == 1);
+      ASSERT_OK(db_->Flush());
+      states_.back().durable = memory_->operation_count();
+      ASSERT_OK(db_->WaitForIdle());
+    }
+    ASSERT_EQ(faults_->count(FileOp::kLink), 2u);
+    // Only the six values that the collection has moved were written twice.
+    ASSERT_EQ(db_->GetMetrics().blob_bytes_written / 16'000, 6u);
+    ASSERT_EQ(AutomaticFiles(), 2u);
+  }
+
+  void CheckImage(const CrashReplayer& replayer, const CrashPolicy& policy) {
+    const size_t at = replayer.position();
+    SCOPED_TRACE(
+        absl::StrCat("crash after operation ", at, ", ", ToString(policy)));
+    Options options = options_;
+    options.file_system = replayer.Image(policy);
+    const absl::StatusOr<std::unique_ptr<DB>> db = DB::Open(options, "/db");
+    ASSERT_OK(db);
+    const Content found = ContentOf(**db);
+    const bool is_kill = policy.kind == CrashPolicy::Kind::kEverything;
+    bool is_possible = false;
+    for (const State& state : states_) {
+      // No earlier state is possible if this one must have survived.
+      if ((is_kill ? state.acknowledged : state.durable) <= at)
+        is_possible = false;
+      if (state.begun <= at && state.content == found) is_possible = true;
+    }
+    EXPECT_TRUE(is_possible);
+    ExpectNoLeftovers(**db, *options.file_system);
+    EXPECT_OK((*db)->VerifyChecksums());
+  }
+
+  std::vector<State> states_ = std::vector<State>(1);
+};
+
+TEST_F(AutomaticBlobCrashTest, AnAdoptionAndACollectionSurviveEveryCrash) {
+  records_operations_ = true;
+  CompactEagerly();
+  Create();
+  faults_->ResetCounters();
+  const size_t first = memory_->operation_count();
+  ASSERT_NO_FATAL_FAILURE(RunScript());
+  db_.reset();
+  CrashReplayer replayer(*memory_);
+  for (size_t at = first + seed_ % ScaledStride();
+       at <= memory_->operation_count() && !HasFailure();
+       at += ScaledStride()) {
+    replayer.AdvanceTo(at);
+    CheckImage(replayer, CrashPolicy::SyncedOnly());
+    CheckImage(replayer, CrashPolicy::Everything());
+    for (uint64_t i = 0; i < Scaled(1); ++i) {
+      CheckImage(replayer, CrashPolicy::RandomSubset(random_.Next()));
+      CheckImage(replayer, CrashPolicy::Torn(random_.Next()));
+    }
+  }
+}
+
+}  // namespace
+}  // namespace lissom::automatic_blob::crash_test
