@@ -3,7 +3,10 @@
 // such files.
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -30,6 +33,14 @@ class AutomaticBlobCrashTest : public AutomaticBlobTest {
     size_t durable = SIZE_MAX;
   };
 
+  void SetUp() override {
+    records_operations_ = true;
+    CompactEagerly();
+    Create();
+    faults_->ResetCounters();
+    first_operation_ = memory_->operation_count();
+  }
+
   void WriteValues(int first, bool sync) {
     WriteBatch batch;
     for (int i = first; i < first + 6; ++i) {
@@ -41,18 +52,40 @@ class AutomaticBlobCrashTest : public AutomaticBlobTest {
     states_.push_back({model_, begun, now, sync ? now : SIZE_MAX});
   }
 
-  // The second flush leaves the first file 75% dead, so it is collected.
-  void RunScript() {
-    for (const int batches : {4, 3}) {
-      for (int i = 0; i < batches; ++i) WriteValues(6 * i, /*sync=*/i == 1);
-      ASSERT_OK(db_->Flush());
-      states_.back().durable = memory_->operation_count();
-      ASSERT_OK(db_->WaitForIdle());
+  // Writes one batch for each element, of which only the second is synced, and
+  // flushes them. Equal elements write the same keys.
+  void WriteAndFlush(std::initializer_list<int> batches) {
+    int count = 0;
+    for (const int batch : batches) {
+      WriteValues(6 * batch, /*sync=*/count == 1);
+      ++count;
     }
+    ASSERT_OK(db_->Flush());
+    states_.back().durable = memory_->operation_count();
+    ASSERT_OK(db_->WaitForIdle());
+  }
+  // Returns how many values were written into blob files that are not WALs.
+  uint64_t CopiedValues() {
+    return db_->GetMetrics().blob_bytes_written / 16'000;
+  }
+
+  // The second flush leaves the first file 75% dead, so it is collected.
+  void FlushTwiceAndCollect() {
+    WriteAndFlush({0, 1, 2, 3});
+    WriteAndFlush({0, 1, 2});
     ASSERT_EQ(faults_->count(FileOp::kLink), 2u);
-    // Only the six values that the collection has moved were written twice.
-    ASSERT_EQ(db_->GetMetrics().blob_bytes_written / 16'000, 6u);
     ASSERT_EQ(AutomaticFiles(), 2u);
+  }
+
+  // The second flush copies its values and does not try to adopt its WAL,
+  // because 20% of that WAL is overwritten. One more write stays in the WAL.
+  void MakeBothKindsOfFile() {
+    WriteAndFlush({0, 1, 2, 3});
+    WriteAndFlush({4, 5, 6, 7, 4});
+    ASSERT_EQ(faults_->count(FileOp::kLink), 1u);
+    ASSERT_EQ(CopiedValues(), 24u);
+    ASSERT_EQ(AutomaticFiles(), 2u);
+    WriteValues(21, /*sync=*/true);  // It overwrites values of both files.
   }
 
   void CheckImage(const CrashReplayer& replayer, const CrashPolicy& policy) {
@@ -77,29 +110,58 @@ class AutomaticBlobCrashTest : public AutomaticBlobTest {
     EXPECT_OK((*db)->VerifyChecksums());
   }
 
+  // Closes the database, and checks a crash after each operation since SetUp.
+  void CheckEveryCrash() {
+    db_.reset();
+    CrashReplayer replayer(*memory_);
+    for (size_t at = first_operation_ + seed_ % ScaledStride();
+         at <= memory_->operation_count() && !HasFailure();
+         at += ScaledStride()) {
+      replayer.AdvanceTo(at);
+      CheckImage(replayer, CrashPolicy::SyncedOnly());
+      CheckImage(replayer, CrashPolicy::Everything());
+      for (uint64_t i = 0; i < Scaled(1); ++i) {
+        CheckImage(replayer, CrashPolicy::RandomSubset(random_.Next()));
+        CheckImage(replayer, CrashPolicy::Torn(random_.Next()));
+      }
+    }
+  }
+
+  size_t first_operation_ = 0;
   std::vector<State> states_ = std::vector<State>(1);
 };
 
 TEST_F(AutomaticBlobCrashTest, AnAdoptionAndACollectionSurviveEveryCrash) {
-  records_operations_ = true;
-  CompactEagerly();
-  Create();
-  faults_->ResetCounters();
-  const size_t first = memory_->operation_count();
-  ASSERT_NO_FATAL_FAILURE(RunScript());
-  db_.reset();
-  CrashReplayer replayer(*memory_);
-  for (size_t at = first + seed_ % ScaledStride();
-       at <= memory_->operation_count() && !HasFailure();
-       at += ScaledStride()) {
-    replayer.AdvanceTo(at);
-    CheckImage(replayer, CrashPolicy::SyncedOnly());
-    CheckImage(replayer, CrashPolicy::Everything());
-    for (uint64_t i = 0; i < Scaled(1); ++i) {
-      CheckImage(replayer, CrashPolicy::RandomSubset(random_.Next()));
-      CheckImage(replayer, CrashPolicy::Torn(random_.Next()));
-    }
-  }
+  ASSERT_NO_FATAL_FAILURE(FlushTwiceAndCollect());
+  // Only the six values that the collection has moved were written twice.
+  ASSERT_EQ(CopiedValues(), 6u);
+  CheckEveryCrash();
+}
+
+TEST_F(AutomaticBlobCrashTest, CopiesAfterFailedLinksSurviveEveryCrash) {
+  links_->link = [](const std::string&, const std::string&) {
+    return absl::UnimplementedError("no hard links");
+  };
+  ASSERT_NO_FATAL_FAILURE(FlushTwiceAndCollect());
+  ASSERT_EQ(CopiedValues(), 24u + 18 + 6);
+  CheckEveryCrash();
+}
+
+// After scans, the same background compaction returns the values as for a ttl.
+TEST_F(AutomaticBlobCrashTest,
+       ACopyAndAReturnInTheBackgroundSurviveEveryCrash) {
+  ASSERT_NO_FATAL_FAILURE(MakeBothKindsOfFile());
+  ASSERT_OK(db_->SetOptions({{"ttl", "24h"}}));
+  ASSERT_OK(db_->WaitForIdle());
+  ASSERT_EQ(AutomaticFiles(), 0u);
+  CheckEveryCrash();
+}
+
+TEST_F(AutomaticBlobCrashTest, ACopyAndAReturnByCompactRangeSurviveEveryCrash) {
+  ASSERT_NO_FATAL_FAILURE(MakeBothKindsOfFile());
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_EQ(AutomaticFiles(), 0u);
+  CheckEveryCrash();
 }
 
 }  // namespace
