@@ -45,7 +45,7 @@ struct Property {
   std::variant<uint64_t Metrics::*, bool Metrics::*, uint64_t LevelMetrics::*,
                NumberFn, TextFn, LevelTextFn>
       value;
-  bool is_counter = false;
+  bool is_counter = false;  // See IsCounterProperty.
 };
 
 std::string Stats(const PropertySource& s) { return StatsText(s.metrics); }
@@ -116,9 +116,9 @@ uint64_t OldestSnapshotTime(const PropertySource& s) {
       absl::ToUnixSeconds(FromExpiryTime(s.earliest_snapshot())));
 }
 
-// The texts come first, then the numbers.
+// The texts come first, then the numbers. All names are released.
 std::vector<Property> MakeProperties() {
-  std::vector<Property> properties = {
+  return {
       {"stats", Stats},
       {"cfstats", Stats},
       {"cfstats-no-file-histogram", Stats},
@@ -147,21 +147,40 @@ std::vector<Property> MakeProperties() {
       {"num-entries-imm-mem-tables", SealedEntries},
       {"num-deletes-imm-mem-tables", SealedDeletes},
       {"oldest-snapshot-time", OldestSnapshotTime},
+      {"num-files-at-level", &LevelMetrics::tables},
+      {"size-at-level", &LevelMetrics::bytes},
+      {"background-errors", &Metrics::background_errors, /*is_counter=*/true},
+      {"block-cache-usage", &Metrics::block_cache_usage},
+      {"block-cache-capacity", &Metrics::block_cache_capacity},
+      {"cur-size-active-mem-table", &Metrics::active_memtable_bytes},
+      {"num-entries-active-mem-table", &Metrics::active_memtable_entries},
+      {"cur-size-all-mem-tables", &Metrics::memtable_bytes},
+      {"num-open-iterators", &Metrics::open_iterators},
+      {"num-snapshots", &Metrics::snapshots},
+      {"oldest-snapshot-sequence", &Metrics::oldest_snapshot_sequence},
+      {"num-running-flushes", &Metrics::running_flushes},
+      {"num-running-compactions", &Metrics::running_compactions},
+      {"estimate-pending-compaction-bytes", &Metrics::pending_compaction_bytes},
+      {"live-sst-files-size", &Metrics::table_bytes},
+      {"obsolete-sst-files-size", &Metrics::obsolete_bytes},
+      {"estimate-live-data-size", &Metrics::estimated_live_bytes},
+      {"estimate-num-keys", &Metrics::estimated_keys},
+      {"num-open-tables", &Metrics::open_tables},
+      {"estimate-table-readers-mem", &Metrics::table_memory_bytes},
+      {"num-wal-files", &Metrics::wal_files},
+      {"wal-files-size", &Metrics::wal_file_bytes},
+      {"min-log-number-to-keep", &Metrics::min_log_number},
+      {"num-live-versions", &Metrics::live_versions},
+      {"base-level", &Metrics::base_level},
+      {"mem-table-flush-pending", &Metrics::flush_pending},
+      {"compaction-pending", &Metrics::compaction_pending},
+      {"is-write-stopped", &Metrics::writes_stopped},
+      {"actual-delayed-write-rate", &Metrics::delayed_write_rate},
+      {"num-blob-files", &Metrics::blob_files},
+      {"live-blob-file-size", &Metrics::blob_file_bytes},
+      {"live-blob-file-garbage-size", &Metrics::dead_blob_bytes},
+      {"num-deletes-active-mem-table", &Metrics::active_memtable_deletes},
   };
-  for (const MetricField<LevelMetrics>& field : kLevelFields) {
-    if (field.property == nullptr) continue;
-    properties.push_back({field.property, std::get<0>(field.member)});
-  }
-  for (const MetricField<Metrics>& field : kMetricFields) {
-    if (field.property == nullptr) continue;
-    if (const auto* flag = std::get_if<bool Metrics::*>(&field.member)) {
-      properties.push_back({field.property, *flag});
-    } else {
-      properties.push_back({field.property, std::get<0>(field.member),
-                            field.counter.has_value()});
-    }
-  }
-  return properties;
 }
 
 const std::vector<Property>& Properties() {
