@@ -9,22 +9,8 @@
 namespace lissom {
 namespace {
 
-// A gap is a random number from 0 to 2 * kInterval - 1.
-constexpr uint32_t kInterval = 64;
+// A gap is a random number from 0 to 127, so about one call in 64 is measured.
 constexpr int kGapBits = 7;
-static_assert(1 << kGapBits == 2 * kInterval);
-
-uint32_t IntervalOf(StatisticsLevel level) {
-  switch (level) {
-    case StatisticsLevel::kOff:
-      return 0;
-    case StatisticsLevel::kSampled:
-      return kInterval;
-    case StatisticsLevel::kAll:
-      return 1;
-  }
-  return 0;
-}
 
 void Increase(std::atomic<uint64_t>& value, uint64_t n) {
   value.fetch_add(n, std::memory_order_relaxed);
@@ -68,7 +54,7 @@ std::array<ConcurrentLatencyHistogram, kOperations> NewHistograms() {
 }  // namespace
 
 MetricsRecorder::MetricsRecorder(StatisticsLevel level, Clock& clock)
-    : interval_(IntervalOf(level)), clock_(clock), latencies_(NewHistograms()) {
+    : level_(level), clock_(clock), latencies_(NewHistograms()) {
   // Each stripe begins with another random number, so that their gaps differ.
   // The seed is fixed, so that a simulated run reads the clock at the same
   // calls each time.

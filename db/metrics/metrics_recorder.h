@@ -127,7 +127,8 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
   // Must this call of `operation` be measured? Ask once for each call, because
   // asking counts the call. `local` saves the search for this thread's stripe.
   bool ShouldTime(Operation operation, const Local* local = nullptr) {
-    if (interval_ <= 1) return interval_ == 1;
+    using enum StatisticsLevel;
+    if (level_ != kSampled) return level_ == kAll;
     if (operation >= Operation::kWalSync) return true;
     Stripe& stripe = (local != nullptr ? local->mine_ : stripes_.mine()).value;
     std::atomic<uint32_t>& left =
@@ -192,7 +193,7 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
   void ReadCounters(Metrics* metrics) const;
   void ReadLevels(Metrics* metrics) const;
 
-  const uint32_t interval_;  // Average calls per measurement. 0: measure none.
+  const StatisticsLevel level_;
   Clock& clock_;
   Striped<Stripe> stripes_;
   std::array<ConcurrentLatencyHistogram, kOperations> latencies_;
