@@ -13,15 +13,11 @@ namespace lissom {
 class EventQueue::Core : public std::enable_shared_from_this<Core> {
  public:
   explicit Core(EventQueueDeps deps)
-      : log_(std::move(deps.log)),
-        listeners_(std::move(deps.listeners)),
-        postpone_(std::move(deps.postpone)),
-        executor_(&deps.executor),
-        is_held_(deps.is_held) {}
+      : deps_(std::move(deps)), is_held_(deps_.is_held) {}
 
   void Log(const Event& event) const noexcept {
-    Quietly([&] { log_->Log(EventLevel(event), EventAsText(event)); });
-    Quietly([&] { log_->Log(EventLevel(event), EventAsJson(event)); });
+    Quietly([&] { deps_.log->Log(EventLevel(event), EventAsText(event)); });
+    Quietly([&] { deps_.log->Log(EventLevel(event), EventAsJson(event)); });
   }
 
   // Throws std::bad_alloc.
@@ -44,20 +40,16 @@ class EventQueue::Core : public std::enable_shared_from_this<Core> {
   void Schedule() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void RunTask();
   void Deliver() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
-  bool Postpone() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TellQueued() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_);
   void TellOne(const Item& item) const;
 
-  const std::shared_ptr<Logger> log_;
-  const std::vector<std::shared_ptr<EventListener>> listeners_;
-  const std::function<bool(std::function<void()>)> postpone_;  // May be null.
+  // The executor is not used after Close, because it may be destroyed then.
+  const EventQueueDeps deps_;
 
   std::atomic<uint64_t> queued_{0};  // Changes under mu_, with the queue.
 
   Mutex mu_;
   CondVar cv_;  // A round of deliveries has ended.
-  // Not used after Close, because it may be destroyed then.
-  Executor* executor_ ABSL_GUARDED_BY(mu_);
   // A vector, because an empty one needs no memory.
   std::vector<Item> queue_ ABSL_GUARDED_BY(mu_);
   bool is_held_ ABSL_GUARDED_BY(mu_);
@@ -68,7 +60,7 @@ class EventQueue::Core : public std::enable_shared_from_this<Core> {
 };
 
 void EventQueue::Core::Add(Event event, bool logged) {
-  if (logged && listeners_.empty()) return;
+  if (logged && deps_.listeners.empty()) return;
   MutexLock lock(mu_);
   if (closed_) return;
   const bool counts = event.kind != EventKind::kStallConditionChanged;
@@ -106,8 +98,8 @@ void EventQueue::Core::Schedule() {
   // task.
   Quietly([this] {
     mu_.AssertHeld();
-    executor_->Schedule(Executor::Priority::kLow,
-                        [self = shared_from_this()] { self->RunTask(); });
+    deps_.executor.Schedule(Executor::Priority::kLow,
+                            [self = shared_from_this()] { self->RunTask(); });
     scheduled_ = true;
   });
 }
@@ -129,20 +121,16 @@ void EventQueue::Core::Deliver() {
   // other tasks meanwhile.
   if (telling_) return;
   // After Close the owner may be gone. Close itself delivers what is left.
-  if (closed_ || Postpone()) return;
-  TellQueued();
-}
-
-bool EventQueue::Core::Postpone() {
-  if (postpone_ == nullptr) return false;
-  bool postponed = true;  // If there is no memory, the next event tries again.
+  if (closed_) return;
+  // If there is no memory to postpone the delivery, the next event tries again.
+  bool postponed = deps_.postpone != nullptr;
   Quietly([&] {
-    postponed = postpone_([self = shared_from_this()] {
+    postponed = postponed && deps_.postpone([self = shared_from_this()] {
       MutexLock lock(self->mu_);
       self->Deliver();
     });
   });
-  return postponed;
+  if (!postponed) TellQueued();
 }
 
 // Delivers the events that are in the queue now. Later ones get a new task, so
@@ -165,7 +153,7 @@ void EventQueue::Core::TellQueued() {
 
 void EventQueue::Core::TellOne(const Item& item) const {
   if (!item.logged) Log(item.event);
-  for (const std::shared_ptr<EventListener>& listener : listeners_) {
+  for (const std::shared_ptr<EventListener>& listener : deps_.listeners) {
     Quietly([&] { Tell(*listener, item.event); });
   }
 }
@@ -178,7 +166,7 @@ void EventQueue::Core::Close() {
   }
   if (!closed_ || telling_ || !queue_.empty()) {
     closed_ = true;
-    Await(*executor_, mu_, cv_, [this] {
+    Await(deps_.executor, mu_, cv_, [this] {
       mu_.AssertHeld();
       return !telling_;
     });
