@@ -197,6 +197,11 @@ struct BatchAccess {
   static size_t& IndexedBytesOf(WriteBatch& batch) {
     return batch.indexed_.bytes;
   }
+  // Reserves memory for one more entry. If the entry exceeds a limit, or there
+  // is no memory, marks the batch as invalid and returns false. Only
+  // write_batch.cc defines and calls it.
+  static inline bool MakeRoom(WriteBatch& batch, size_t key_bytes,
+                              size_t value_bytes, size_t other_bytes = 0);
   // The same as Clear and Put, but faster for a small put. It may also throw
   // std::bad_alloc; the batch is unchanged then.
   static void AssignPut(WriteBatch& batch, std::string_view key,

@@ -4,6 +4,7 @@
 #include <new>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "db/batch/batch_format.h"
 #include "util/coding.h"
 #include "util/guarded.h"
@@ -70,7 +71,32 @@ absl::Status HandleEntry(const BatchEntry& entry,
   }
 }
 
+// The result of a function of WriteBatch::Handler that was not overridden.
+absl::Status NotHandled(const char* change, const char* function,
+                        bool has_family = true) {
+  return absl::UnimplementedError(
+      absl::StrCat("the batch has a ", change,
+                   has_family ? " in a non-default column family" : "",
+                   ", and the handler does not implement ", function));
+}
+
 }  // namespace
+
+[[gnu::always_inline]] inline bool BatchAccess::MakeRoom(WriteBatch& batch,
+                                                         size_t key_bytes,
+                                                         size_t value_bytes,
+                                                         size_t other_bytes) {
+  const size_t bytes = key_bytes + value_bytes + other_bytes;
+  if (key_bytes > WriteBatch::kMaxKeyBytes ||
+      value_bytes > WriteBatch::kMaxValueBytes ||
+      batch.rep_.size() + bytes + kFramingBytes > WriteBatch::kMaxBatchBytes) {
+    batch.flaw_ = WriteBatch::Flaw::kOversized;
+    return false;
+  }
+  if (GrowFor(&batch.rep_, bytes)) return true;
+  batch.flaw_ = WriteBatch::Flaw::kNoMemory;
+  return false;
+}
 
 WriteBatch::WriteBatch() { Clear(); }
 
@@ -93,44 +119,32 @@ WriteBatch& WriteBatch::operator=(WriteBatch&& other) noexcept {
 
 absl::Status WriteBatch::Handler::PutCF(uint32_t, std::string_view,
                                         std::string_view) {
-  return absl::UnimplementedError(
-      "the batch has a put in a non-default column family, and the handler "
-      "does not implement PutCF");
+  return NotHandled("put", "PutCF");
 }
 
 absl::Status WriteBatch::Handler::MergeCF(uint32_t, std::string_view,
                                           std::string_view) {
-  return absl::UnimplementedError(
-      "the batch has a merge in a non-default column family, and the handler "
-      "does not implement MergeCF");
+  return NotHandled("merge", "MergeCF");
 }
 
 absl::Status WriteBatch::Handler::DeleteRangeCF(uint32_t, std::string_view,
                                                 std::string_view) {
-  return absl::UnimplementedError(
-      "the batch has a range delete in a non-default column family, and the "
-      "handler does not implement DeleteRangeCF");
+  return NotHandled("range delete", "DeleteRangeCF");
 }
 
 absl::Status WriteBatch::Handler::DeleteCF(uint32_t, std::string_view) {
-  return absl::UnimplementedError(
-      "the batch has a delete in a non-default column family, and the handler "
-      "does not implement DeleteCF");
+  return NotHandled("delete", "DeleteCF");
 }
 
 absl::Status WriteBatch::Handler::PutWithExpiry(std::string_view,
                                                 std::string_view, absl::Time) {
-  return absl::UnimplementedError(
-      "the batch has a put with expiry, and the handler does not implement "
-      "PutWithExpiry");
+  return NotHandled("put with expiry", "PutWithExpiry", /*has_family=*/false);
 }
 
 absl::Status WriteBatch::Handler::PutWithExpiryCF(uint32_t, std::string_view,
                                                   std::string_view,
                                                   absl::Time) {
-  return absl::UnimplementedError(
-      "the batch has a put with expiry in a non-default column family, and the "
-      "handler does not implement PutWithExpiryCF");
+  return NotHandled("put with expiry", "PutWithExpiryCF");
 }
 
 void WriteBatch::Put(std::string_view key, std::string_view value) {
@@ -198,16 +212,7 @@ bool WriteBatch::NoteDatabase(uint64_t database) {
 
 void WriteBatch::AddPair(Change change, std::string_view key,
                          std::string_view value) {
-  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
-      rep_.size() + key.size() + value.size() + kFramingBytes >
-          kMaxBatchBytes) {
-    flaw_ = Flaw::kOversized;
-    return;
-  }
-  if (!GrowFor(&rep_, key.size() + value.size())) {
-    flaw_ = Flaw::kNoMemory;
-    return;
-  }
+  if (!BatchAccess::MakeRoom(*this, key.size(), value.size())) return;
   const size_t body = VarintLength(key.size()) + key.size() + value.size();
   if (change.family == 0 && body < 0x80) {
     // For a small entry one call of the string is faster than five.
@@ -230,15 +235,8 @@ void WriteBatch::AddPair(Change change, std::string_view key,
 void WriteBatch::AddExpiring(uint32_t family, std::string_view key,
                              std::string_view value, uint64_t expiry) {
   const size_t bytes = key.size() + value.size() + kExpiryBytes;
-  if (key.size() > kMaxKeyBytes || value.size() > kMaxValueBytes ||
-      rep_.size() + bytes + kFramingBytes > kMaxBatchBytes) {
-    flaw_ = Flaw::kOversized;
+  if (!BatchAccess::MakeRoom(*this, key.size(), value.size(), kExpiryBytes))
     return;
-  }
-  if (!GrowFor(&rep_, bytes)) {
-    flaw_ = Flaw::kNoMemory;
-    return;
-  }
   AppendEntryTag(&rep_, EntryKind::kPutWithExpiry, family,
                  VarintLength(key.size()) + bytes);
   features_ |= family == 0 ? kExpiry : kExpiry | kColumnFamilies;
@@ -261,15 +259,7 @@ void WriteBatch::AddRange(uint32_t family, std::string_view begin,
 }
 
 void WriteBatch::AddDelete(uint32_t family, std::string_view key) {
-  if (key.size() > kMaxKeyBytes ||
-      rep_.size() + key.size() + kFramingBytes > kMaxBatchBytes) {
-    flaw_ = Flaw::kOversized;
-    return;
-  }
-  if (!GrowFor(&rep_, key.size())) {
-    flaw_ = Flaw::kNoMemory;
-    return;
-  }
+  if (!BatchAccess::MakeRoom(*this, key.size(), 0)) return;
   AppendEntryTag(&rep_, EntryKind::kDelete, family, key.size());
   if (family != 0) features_ |= kColumnFamilies;
   rep_.append(key);
@@ -277,14 +267,7 @@ void WriteBatch::AddDelete(uint32_t family, std::string_view key) {
 }
 
 void WriteBatch::PutLogData(std::string_view blob) {
-  if (rep_.size() + blob.size() + kFramingBytes > kMaxBatchBytes) {
-    flaw_ = Flaw::kOversized;
-    return;
-  }
-  if (!GrowFor(&rep_, blob.size())) {
-    flaw_ = Flaw::kNoMemory;
-    return;
-  }
+  if (!BatchAccess::MakeRoom(*this, 0, 0, blob.size())) return;
   AppendEntryTag(&rep_, EntryKind::kLogData, 0, blob.size());
   rep_.append(blob);
 }
