@@ -72,7 +72,13 @@ void AwaitWith(Executor& executor, MutexWait& wait) {
 
 }  // namespace
 
-void CondVar::SleepFor(Mutex& mu, absl::Duration time) {
+void CondVar::WaitFor(Mutex& mu, absl::Duration time) {
+  if (auto* scheduler = ThreadScheduler::Active()) {
+    // The time may be over whenever other threads have run.
+    mu.Unlock();
+    scheduler->Reach("timed wait");
+    return mu.Lock();
+  }
   const auto most = absl::ToChronoNanoseconds(std::min(time, absl::Hours(24)));
   Sleep(mu,
         [&](std::unique_lock<std::mutex>& lock) { cv_.wait_for(lock, most); });

@@ -10,22 +10,18 @@
 #ifndef LISSOM_UTIL_THREADS_MUTEX_H_
 #define LISSOM_UTIL_THREADS_MUTEX_H_
 
+#include <atomic>
 #include <condition_variable>
 #include <mutex>
+#include <thread>
 
 #include "absl/base/thread_annotations.h"
 #include "absl/functional/function_ref.h"
 #include "absl/time/time.h"
 #include "lissom/clock.h"
 #include "lissom/executor.h"
-#include "util/threads/thread_scheduler.h"
-
-#ifdef LISSOM_CHECKS
-#include <atomic>
-#include <thread>
-
 #include "util/check.h"
-#endif
+#include "util/threads/thread_scheduler.h"
 
 namespace lissom {
 
@@ -49,7 +45,7 @@ class ABSL_LOCKABLE Mutex {
   void Unlock() ABSL_UNLOCK_FUNCTION() {
     NoteRelease();
     mu_.unlock();
-    NoteUnlocked();
+    if (auto* scheduler = ThreadScheduler::Active()) scheduler->Unblock(this);
   }
   // Requires: this thread holds the lock. Builds with LISSOM_CHECKS check this,
   // and -Wthread-safety relies on it.
@@ -58,17 +54,14 @@ class ABSL_LOCKABLE Mutex {
  private:
   friend class CondVar;
 
-#ifdef LISSOM_CHECKS
   void LockAsScheduled() ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    ThreadScheduler* const scheduler = ThreadScheduler::current;
+    ThreadScheduler* const scheduler = ThreadScheduler::Active();
     if (scheduler == nullptr) return mu_.lock();
     scheduler->Reach("lock");
     while (!mu_.try_lock()) scheduler->Block(this);
   }
-  void NoteUnlocked() {
-    ThreadScheduler* const scheduler = ThreadScheduler::current;
-    if (scheduler != nullptr) scheduler->Unblock(this);
-  }
+
+#ifdef LISSOM_CHECKS
   void NoteLocked() {
     holder_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   }
@@ -83,8 +76,6 @@ class ABSL_LOCKABLE Mutex {
 
   std::atomic<std::thread::id> holder_;
 #else
-  void LockAsScheduled() ABSL_NO_THREAD_SAFETY_ANALYSIS { mu_.lock(); }
-  void NoteUnlocked() {}
   void NoteLocked() {}
   void NoteRelease() {}
   void CheckHeld() const {}
@@ -135,15 +126,17 @@ class CondVar {
  public:
   // Releases `mu`, sleeps, and takes it again. May return without a signal.
   void Wait(Mutex& mu) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    if (WaitAsScheduled(mu)) return;
+    if (auto* scheduler = ThreadScheduler::Active()) {
+      // No other thread runs between Unlock and Block, so no signal is missed.
+      mu.Unlock();
+      scheduler->Block(this);
+      return mu.Lock();
+    }
     Sleep(mu, [this](std::unique_lock<std::mutex>& lock) { cv_.wait(lock); });
   }
   // The same, but for at most about `time`, and at most a day.
   void WaitFor(Mutex& mu, absl::Duration time)
-      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
-    if (PauseAsScheduled(mu)) return;
-    SleepFor(mu, time);
-  }
+      ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
   void Signal() {
     cv_.notify_one();
     NoteSignal();
@@ -163,38 +156,11 @@ class CondVar {
     mu.NoteLocked();
     lock.release();
   }
-  void SleepFor(Mutex& mu, absl::Duration time);
-
-#ifdef LISSOM_CHECKS
-  // Under a scheduler no other thread runs between Unlock and Block, so no
-  // signal is missed. Every signal wakes all threads that wait here. This is
+  // Under a scheduler every signal wakes all threads that wait here. This is
   // allowed, because any wait may end without a signal.
-  bool WaitAsScheduled(Mutex& mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    ThreadScheduler* const scheduler = ThreadScheduler::current;
-    if (scheduler == nullptr) return false;
-    mu.Unlock();
-    scheduler->Block(this);
-    mu.Lock();
-    return true;
-  }
-  // The time may be over whenever other threads have run.
-  static bool PauseAsScheduled(Mutex& mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    ThreadScheduler* const scheduler = ThreadScheduler::current;
-    if (scheduler == nullptr) return false;
-    mu.Unlock();
-    scheduler->Reach("timed wait");
-    mu.Lock();
-    return true;
-  }
   void NoteSignal() {
-    ThreadScheduler* const scheduler = ThreadScheduler::current;
-    if (scheduler != nullptr) scheduler->Unblock(this);
+    if (auto* scheduler = ThreadScheduler::Active()) scheduler->Unblock(this);
   }
-#else
-  static bool WaitAsScheduled(Mutex&) { return false; }
-  static bool PauseAsScheduled(Mutex&) { return false; }
-  void NoteSignal() {}
-#endif
 
   std::condition_variable cv_;
 };

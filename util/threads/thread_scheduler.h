@@ -2,12 +2,12 @@
 // at every lock, wait and sync point of ours. So a seed determines how the
 // threads interleave (tests/support/schedule.h).
 //
-// It exists only with LISSOM_CHECKS, and controls only threads for which it has
+// It works only with LISSOM_CHECKS, and controls only threads for which it has
 // set `current`.
 #ifndef LISSOM_UTIL_THREADS_THREAD_SCHEDULER_H_
 #define LISSOM_UTIL_THREADS_THREAD_SCHEDULER_H_
 
-#ifdef LISSOM_CHECKS
+#include "util/check.h"
 
 namespace lissom {
 
@@ -25,10 +25,13 @@ class ThreadScheduler {
 
   // The scheduler of the calling thread. Null: it has none.
   static inline thread_local constinit ThreadScheduler* current = nullptr;
+  // Returns `current`. Without LISSOM_CHECKS it is a constant null, so the code
+  // that depends on it is not compiled in.
+  [[gnu::always_inline]] static ThreadScheduler* Active() {
+    return kChecksOn ? current : nullptr;
+  }
 };
 
 }  // namespace lissom
-
-#endif
 
 #endif  // LISSOM_UTIL_THREADS_THREAD_SCHEDULER_H_
