@@ -5,14 +5,30 @@
 namespace lissom {
 namespace {
 
-class MutexWait : public Wait {
+// Clang's analysis cannot follow a lock through a virtual call.
+class MutexWait final : public Wait {
  public:
-  MutexWait(Mutex& mu, CondVar& cv, absl::FunctionRef<bool()> done)
-      : mu_(mu), cv_(cv), done_(done) {}
+  // Without a clock there is no deadline.
+  MutexWait(Mutex& mu, CondVar& cv, absl::FunctionRef<bool()> done,
+            Clock* clock = nullptr,
+            absl::Duration deadline = absl::InfiniteDuration(),
+            bool pause = false)
+      : mu_(mu),
+        cv_(cv),
+        done_(done),
+        clock_(clock),
+        deadline_(deadline),
+        pause_(pause) {}
 
-  // Clang's analysis cannot follow a lock through a virtual call.
-  bool Done() override { return done_(); }
-  void Block() override ABSL_NO_THREAD_SAFETY_ANALYSIS { cv_.Wait(mu_); }
+  bool Done() override {
+    return done_() || (clock_ != nullptr && clock_->Monotonic() >= deadline_);
+  }
+  // The injected clock may be slower than the machine's. Then Done() is still
+  // false after the sleep, and the thread sleeps again.
+  void Block() override ABSL_NO_THREAD_SAFETY_ANALYSIS {
+    if (clock_ == nullptr) return cv_.Wait(mu_);
+    cv_.WaitFor(mu_, deadline_ - clock_->Monotonic());
+  }
   void Unlock() override ABSL_NO_THREAD_SAFETY_ANALYSIS {
     mu_.Unlock();
     held_ = false;
@@ -21,54 +37,30 @@ class MutexWait : public Wait {
     mu_.Lock();
     held_ = true;
   }
-  bool held() const { return held_; }
-
- protected:
-  Mutex& mu_;
-  CondVar& cv_;
-
- private:
-  bool held_ = true;
-  absl::FunctionRef<bool()> done_;
-};
-
-class TimedWait final : public MutexWait {
- public:
-  TimedWait(Mutex& mu, CondVar& cv, absl::FunctionRef<bool()> done,
-            Clock& clock, absl::Duration deadline, bool pause)
-      : MutexWait(mu, cv, done),
-        clock_(clock),
-        deadline_(deadline),
-        pause_(pause) {}
-
-  bool Done() override {
-    return MutexWait::Done() || clock_.Monotonic() >= deadline_;
-  }
-  // The injected clock may be slower than the machine's. Then Done() is still
-  // false after the sleep, and the thread sleeps again.
-  void Block() override ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    cv_.WaitFor(mu_, deadline_ - clock_.Monotonic());
-  }
   absl::Duration Until() const override { return deadline_; }
   bool IsPause() const override { return pause_; }
 
+  void AwaitWith(Executor& executor) {
+    try {
+      executor.Await(*this);
+    } catch (...) {
+      // An exception must not end the wait, because other threads may have
+      // pointers to the state of this one.
+    }
+    // If the executor gave up, wait without it.
+    if (!held_) Lock();
+    while (!Done()) Block();
+  }
+
  private:
-  Clock& clock_;
+  Mutex& mu_;
+  CondVar& cv_;
+  const absl::FunctionRef<bool()> done_;
+  Clock* const clock_;
   const absl::Duration deadline_;
   const bool pause_;
+  bool held_ = true;
 };
-
-void AwaitWith(Executor& executor, MutexWait& wait) {
-  try {
-    executor.Await(wait);
-  } catch (...) {
-    // An exception must not end the wait, because other threads may have
-    // pointers to the state of this one.
-  }
-  // If the executor gave up, wait without it.
-  if (!wait.held()) wait.Lock();
-  while (!wait.Done()) wait.Block();
-}
 
 }  // namespace
 
@@ -86,21 +78,19 @@ void CondVar::WaitFor(Mutex& mu, absl::Duration time) {
 
 void Await(Executor& executor, Mutex& mu, CondVar& cv,
            absl::FunctionRef<bool()> done) {
-  MutexWait wait(mu, cv, done);
-  AwaitWith(executor, wait);
+  MutexWait(mu, cv, done).AwaitWith(executor);
 }
 
 bool AwaitUntil(Executor& executor, Clock& clock, absl::Duration deadline,
                 Mutex& mu, CondVar& cv, absl::FunctionRef<bool()> done) {
-  TimedWait wait(mu, cv, done, clock, deadline, /*pause=*/false);
-  AwaitWith(executor, wait);
+  MutexWait(mu, cv, done, &clock, deadline).AwaitWith(executor);
   return done();
 }
 
 bool Pause(Executor& executor, Clock& clock, absl::Duration deadline, Mutex& mu,
            CondVar& cv, absl::FunctionRef<bool()> called_off) {
-  TimedWait wait(mu, cv, called_off, clock, deadline, /*pause=*/true);
-  AwaitWith(executor, wait);
+  MutexWait(mu, cv, called_off, &clock, deadline, /*pause=*/true)
+      .AwaitWith(executor);
   return called_off();
 }
 
