@@ -10,23 +10,16 @@ namespace lissom {
 
 class ABSL_SCOPED_LOCKABLE SpinningLock {
  public:
-  explicit SpinningLock(Mutex& mu) ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) : mu_(mu) {
-    if (!Spin(mu)) mu.Lock();
+  explicit SpinningLock(Mutex& mu)
+      ABSL_EXCLUSIVE_LOCK_FUNCTION(mu) ABSL_NO_THREAD_SAFETY_ANALYSIS
+      : mu_(mu) {
+    if (!SpinUntil([&mu] { return mu.TryLock(); })) mu.Lock();
   }
   ~SpinningLock() ABSL_UNLOCK_FUNCTION() { mu_.Unlock(); }
   SpinningLock(const SpinningLock&) = delete;
   SpinningLock& operator=(const SpinningLock&) = delete;
 
  private:
-  static bool Spin(Mutex& mu)
-      ABSL_EXCLUSIVE_TRYLOCK_FUNCTION(true, mu) ABSL_NO_THREAD_SAFETY_ANALYSIS {
-    for (int left = SpinTries(); left > 0; --left) {
-      if (mu.TryLock()) return true;
-      PauseProcessor();
-    }
-    return false;
-  }
-
   Mutex& mu_;
 };
 
