@@ -14,61 +14,49 @@
 namespace lissom {
 namespace {
 
-void Free(ZSTD_CCtx* context) { ZSTD_freeCCtx(context); }
-void Free(ZSTD_DCtx* context) { ZSTD_freeDCtx(context); }
-
-// The zstd context of one thread, which is kept between calls. A database in
-// static storage closes after the thread_local objects of the main thread are
-// destroyed. So this struct has no destructor and stays usable. Once `ended` is
-// set, a context exists only during one call.
-template <typename Context>
-struct ThreadSlot {
-  Context* context;
-  bool ended;
-};
-
-template <typename Context>
-ThreadSlot<Context>& SlotOfThread() {
-  static thread_local ThreadSlot<Context> slot;  // Zero-initialised.
-  return slot;
-}
-
-template <typename Context>
-struct FreeAtThreadExit {
-  ~FreeAtThreadExit() {
-    ThreadSlot<Context>& slot = SlotOfThread<Context>();
-    Free(std::exchange(slot.context, nullptr));
-    slot.ended = true;
-  }
-};
-
-// Lends the context of the thread to a call. get() returns null if there is no
-// memory.
-template <typename Context, Context* (*kCreate)()>
+// Lends the zstd context of the thread, which is kept between calls, to a call.
+// get() returns null if there is no memory.
+template <typename Context, Context* (*kCreate)(), size_t (*kFree)(Context*)>
 class Borrowed {
  public:
-  Borrowed() : slot_(SlotOfThread<Context>()) {
+  Borrowed() {
     if (slot_.context != nullptr) return;
     slot_.context = kCreate();
     if (!slot_.ended) {
-      static thread_local FreeAtThreadExit<Context> at_exit;
+      static thread_local FreeAtThreadExit at_exit;
       static_cast<void>(at_exit);
     }
   }
   ~Borrowed() {
-    if (slot_.ended) Free(std::exchange(slot_.context, nullptr));
+    if (slot_.ended) Free();
   }
   Borrowed(const Borrowed&) = delete;
   Borrowed& operator=(const Borrowed&) = delete;
 
   Context* get() const { return slot_.context; }
+  static void Free() { kFree(std::exchange(of_thread_.context, nullptr)); }
 
  private:
-  ThreadSlot<Context>& slot_;
+  // A database in static storage closes after the thread_local objects of the
+  // main thread are destroyed. So this struct has no destructor and stays
+  // usable. Once `ended` is set, a context exists only during one call.
+  struct Slot {
+    Context* context;
+    bool ended;
+  };
+  struct FreeAtThreadExit {
+    ~FreeAtThreadExit() {
+      Free();
+      of_thread_.ended = true;
+    }
+  };
+
+  static inline constinit thread_local Slot of_thread_ = {};
+  Slot& slot_ = of_thread_;
 };
 
-using Compressor = Borrowed<ZSTD_CCtx, ZSTD_createCCtx>;
-using Decompressor = Borrowed<ZSTD_DCtx, ZSTD_createDCtx>;
+using Compressor = Borrowed<ZSTD_CCtx, ZSTD_createCCtx, ZSTD_freeCCtx>;
+using Decompressor = Borrowed<ZSTD_DCtx, ZSTD_createDCtx, ZSTD_freeDCtx>;
 
 // The id of all our dictionaries. zstd stores it as one byte in every frame
 // that was compressed with a dictionary, and then refuses to decompress the
@@ -130,8 +118,8 @@ size_t ZstdHeaderBytes(std::string_view frame) {
 }
 
 void FreeCompressionContexts() {
-  Free(std::exchange(SlotOfThread<ZSTD_CCtx>().context, nullptr));
-  Free(std::exchange(SlotOfThread<ZSTD_DCtx>().context, nullptr));
+  Compressor::Free();
+  Decompressor::Free();
 }
 
 bool Compress(int level, std::string_view in, std::string* out) {
