@@ -6,19 +6,12 @@
 #include <cstring>
 #include <span>
 
+#include "absl/base/config.h"
 #include "absl/strings/cord.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "util/strings.h"
-
-#if defined(__has_feature)
-#if __has_feature(thread_sanitizer)
-#define LISSOM_TSAN 1
-#endif
-#elif defined(__SANITIZE_THREAD__)
-#define LISSOM_TSAN 1
-#endif
 
 namespace lissom {
 namespace {
@@ -316,7 +309,7 @@ std::string LogText(const absl::Status& status) {
 }
 
 absl::Status CopyForThread(const absl::Status& status) {
-#ifdef LISSOM_TSAN
+#ifdef ABSL_HAVE_THREAD_SANITIZER
   absl::Status copy(status.code(), std::string(status.message()));
   status.ForEachPayload([&](absl::string_view url, const absl::Cord& payload) {
     const std::string bytes(payload);

@@ -10,6 +10,7 @@
 #include <new>
 #include <utility>
 
+#include "absl/base/config.h"
 #include "absl/cleanup/cleanup.h"
 #include "util/memory/chunk_pool.h"
 #include "util/memory/mapping.h"
@@ -17,18 +18,10 @@
 #include "util/threads/sync_point.h"
 #include "util/threads/thread_slot.h"
 
-#if defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define LISSOM_ASAN 1
-#endif
-#elif defined(__SANITIZE_ADDRESS__)
-#define LISSOM_ASAN 1
-#endif
-
 namespace lissom {
 namespace {
 
-#ifdef LISSOM_ASAN
+#ifdef ABSL_HAVE_ADDRESS_SANITIZER
 constexpr bool kActive = false;
 #else
 constexpr bool kActive = true;
