@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <span>
+#include <system_error>
 
 #include "absl/base/config.h"
 #include "absl/strings/cord.h"
@@ -111,15 +111,6 @@ Mapping MapErrno(int error_number) {
     default:
       return {absl::StatusCode::kInternal, ErrorKind::kIo};
   }
-}
-
-// GNU's strerror_r returns the text, which may be outside of the buffer. The
-// one of POSIX (musl) writes the text to the buffer and returns 0.
-[[maybe_unused]] const char* ErrorText(const char* text, const char*) {
-  return text;
-}
-[[maybe_unused]] const char* ErrorText(int error, const char* buffer) {
-  return error == 0 ? buffer : "unknown error";
 }
 
 // Returns the detail of `s`. If it is missing or says kOther, the kind follows
@@ -247,10 +238,8 @@ absl::Status ErrnoError(int error_number, std::string_view what,
   std::string message = absl::StrCat(ToAbsl(file), ": ", ToAbsl(what));
   if (offset != ErrorDetail::kNoOffset)
     absl::StrAppend(&message, " at ", offset);
-  char buffer[128];
-  absl::StrAppend(
-      &message, ": ",
-      ErrorText(strerror_r(error_number, buffer, sizeof buffer), buffer));
+  absl::StrAppend(&message, ": ",
+                  std::generic_category().message(error_number));
   return WithDetail(absl::Status(mapping.code, message),
                     {.kind = mapping.kind,
                      .error_number = error_number,
