@@ -177,11 +177,7 @@ BlockMemory::~BlockMemory() {
   delete[] spares_.load(std::memory_order_relaxed);
   // No object is left, because it would have held a reference.
   MutexLock lock(empty_mu_);
-  while (empty_ != nullptr) {
-    Slab* const slab = empty_;
-    empty_ = slab->next;
-    Unmap(slab);
-  }
+  while (Slab* const slab = PopEmpty()) Unmap(slab);
 }
 
 bool BlockMemory::Suits(size_t bytes) {
@@ -192,15 +188,21 @@ size_t BlockMemory::TakenBy(size_t bytes) {
   return kActive && bytes <= kMaxBytes ? kSizes[ClassOf(bytes)] : bytes;
 }
 
+void BlockMemory::PushEmpty(Slab* slab) {
+  slab->next = std::exchange(empty_, slab);
+  ++empty_count_;
+}
+
+BlockMemory::Slab* BlockMemory::PopEmpty() {
+  if (empty_ == nullptr) return nullptr;
+  --empty_count_;
+  return std::exchange(empty_, empty_->next);
+}
+
 BlockMemory::Slab* BlockMemory::TakeSlab() {
   {
     MutexLock lock(empty_mu_);
-    if (empty_ != nullptr) {
-      Slab* const slab = empty_;
-      empty_ = slab->next;
-      --empty_count_;
-      return slab;
-    }
+    if (Slab* const slab = PopEmpty()) return slab;
   }
   LISSOM_SYNC_POINT("BlockMemory:MapSlab");
   void* memory = TakeKeptPage();
@@ -246,8 +248,7 @@ void* BlockMemory::TakeKeptPage() {
   char* const page = pool == nullptr ? nullptr : pool->TakeHugePage();
   for (size_t at = kSlabBytes; page != nullptr && at < kHugePageBytes;
        at += kSlabBytes) {
-    empty_ = ::new (page + at) Slab{.next = empty_};
-    ++empty_count_;
+    PushEmpty(::new (page + at) Slab);
     slabs_.fetch_add(1, std::memory_order_relaxed);
   }
   return page;
@@ -264,11 +265,7 @@ void BlockMemory::KeepEmpty(size_t bytes) {
   if (allowed_empty_.exchange(slabs, std::memory_order_relaxed) <= slabs)
     return;
   while (Lock(empty_mu_)) {
-    Slab* const slab = empty_count_ > MaxEmpty() ? empty_ : nullptr;
-    if (slab != nullptr) {
-      empty_ = slab->next;
-      --empty_count_;
-    }
+    Slab* const slab = empty_count_ > MaxEmpty() ? PopEmpty() : nullptr;
     empty_mu_.Unlock();
     if (slab == nullptr) return;
     Unmap(slab);
@@ -278,11 +275,7 @@ void BlockMemory::KeepEmpty(size_t bytes) {
 void BlockMemory::GiveBack(Slab* slab) {
   if (!Lock(empty_mu_)) return;
   const bool keep = empty_count_ < MaxEmpty();
-  if (keep) {
-    slab->next = empty_;
-    empty_ = slab;
-    ++empty_count_;
-  }
+  if (keep) PushEmpty(slab);
   empty_mu_.Unlock();
   if (!keep) Unmap(slab);
 }
@@ -329,9 +322,8 @@ void* BlockMemory::AllocateOrThrow(size_t bytes) {
     char* const memory = static_cast<char*>(std::malloc(2 * kSlabBytes));
     if (memory == nullptr) throw std::bad_alloc();
     MutexLock lock(empty_mu_);
-    empty_ = ::new (Slab::Of(memory + kSlabBytes))
-        Slab{.next = empty_, .from_malloc = memory};
-    ++empty_count_;
+    PushEmpty(::new (Slab::Of(memory + kSlabBytes))
+                  Slab{.from_malloc = memory});
     slabs_.fetch_add(1, std::memory_order_relaxed);
   }
 }

@@ -122,6 +122,8 @@ class BlockMemory final : public RefCounted {
   // Null: there is no memory. If `spares` is not null, it gets more objects.
   void* AllocateFromSlabs(size_t which, Spares* spares);
   void FreeToSlabs(size_t which, FreeObject* list);
+  void PushEmpty(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(empty_mu_);
+  Slab* PopEmpty() ABSL_EXCLUSIVE_LOCKS_REQUIRED(empty_mu_);  // Or null.
   Slab* TakeSlab() ABSL_LOCKS_EXCLUDED(empty_mu_);
   void GiveBack(Slab* slab) ABSL_LOCKS_EXCLUDED(empty_mu_);
   void* TakeKeptPage() ABSL_LOCKS_EXCLUDED(empty_mu_);
