@@ -1,7 +1,6 @@
 #include "util/os/posix_file_lock.h"
 
 #include <fcntl.h>
-#include <pthread.h>
 #include <sched.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -17,6 +16,7 @@
 #include "util/error.h"
 #include "util/os/system/files.h"
 #include "util/status_macros.h"
+#include "util/threads/fork.h"
 #include "util/threads/mutex.h"
 #include "util/threads/sync_point.h"
 
@@ -59,17 +59,8 @@ void GiveUpInChild() {
   }
 }
 
-void WatchForks() {
-  // Not in the initialiser of a static variable: if another thread forked at
-  // that moment, the child would wait forever for the initialiser to end.
-  static pthread_once_t once = PTHREAD_ONCE_INIT;
-  pthread_once(&once, [] {
-    // Fails only if there is no memory. Then forked children keep the locks,
-    // too.
-    (void)pthread_atfork([] { ++forks_begun; }, [] { ++forks_done; },
-                         &GiveUpInChild);
-  });
-}
+void NoteForkBegun() { ++forks_begun; }
+void NoteForkDone() { ++forks_done; }
 
 Slot& TakeSlot(int fd) {
   for (Slot* slot = slots.load(); slot != nullptr; slot = slot->next) {
@@ -280,7 +271,7 @@ class PosixFileLock final : public FileLock {
 absl::StatusOr<std::unique_ptr<FileLock>> LockPosixFile(
     const std::string& path, const Place& place,
     const std::shared_ptr<Clock>& clock) {
-  WatchForks();
+  WatchForks<GiveUpInChild, NoteForkBegun, NoteForkDone>();
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     const uint32_t forks = forks_done.load();
     Descriptor file = Open(place, O_RDWR | O_CREAT | O_NONBLOCK);

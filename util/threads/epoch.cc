@@ -1,7 +1,5 @@
 #include "util/threads/epoch.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <memory>
 #include <new>
@@ -85,11 +83,7 @@ class EpochRegistry : private internal::Kept {
 constinit std::atomic<EpochRegistry*> EpochRegistry::registry_{nullptr};
 
 EpochRegistry& EpochRegistry::Make() {
-  // Not in the initialiser of a static variable: if another thread forked at
-  // that moment, the child would wait forever for the initialiser to end.
-  static pthread_once_t once = PTHREAD_ONCE_INIT;
-  pthread_once(&once,
-               [] { (void)pthread_atfork(nullptr, nullptr, &StartAnew); });
+  WatchForks<StartAnew>();
   auto fresh = std::make_unique<EpochRegistry>();
   EpochRegistry* first = nullptr;
   if (registry_.compare_exchange_strong(first, fresh.get(),

@@ -1,7 +1,5 @@
 #include "util/threads/fork.h"
 
-#include <pthread.h>
-
 #include "util/error.h"
 
 namespace lissom {
@@ -19,16 +17,10 @@ void Keep(Kept* kept) {
 
 namespace {
 
-uint32_t WatchForks() {
-  // Not in the initialiser of a static variable: if another thread forked at
-  // that moment, the child would wait forever for the initialiser to end.
-  static pthread_once_t once = PTHREAD_ONCE_INIT;
-  pthread_once(&once, [] {
-    // Fails only if there is no memory. Then forks are not noticed.
-    (void)pthread_atfork(nullptr, nullptr, [] {
-      process_number.fetch_add(1, std::memory_order_relaxed);
-    });
-  });
+void CountFork() { process_number.fetch_add(1, std::memory_order_relaxed); }
+
+uint32_t WatchedProcessNumber() {
+  WatchForks<CountFork>();
   return process_number.load(std::memory_order_relaxed);
 }
 
@@ -45,7 +37,7 @@ absl::Status InheritedError() {
 
 OpenMark::OpenMark(Users users)
     : for_children_(users == Users::kChildrenToo),
-      made_in_(internal::WatchForks()),
+      made_in_(internal::WatchedProcessNumber()),
       open_in_(for_children_ ? kAnyProcess : made_in_) {}
 
 }  // namespace lissom

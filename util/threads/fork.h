@@ -10,6 +10,8 @@
 #ifndef LISSOM_UTIL_THREADS_FORK_H_
 #define LISSOM_UTIL_THREADS_FORK_H_
 
+#include <pthread.h>
+
 #include <atomic>
 #include <cstdint>
 #include <new>
@@ -31,6 +33,18 @@ struct Kept {
 };
 void Keep(Kept* kept);
 }  // namespace internal
+
+// The first call registers these handlers with pthread_atfork. That fails only
+// if there is no memory, and then forks are not noticed.
+template <void (*kInChild)(), void (*kBefore)() = nullptr,
+          void (*kInParent)() = nullptr>
+void WatchForks() {
+  // Not in the initialiser of a static variable: if another thread forked at
+  // that moment, the child would wait forever for the initialiser to end.
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  pthread_once(&once,
+               [] { (void)pthread_atfork(kBefore, kInParent, kInChild); });
+}
 
 // Tells whether the object that contains it is open and may be used in this
 // process. Thread-safe.
