@@ -116,11 +116,19 @@ auto OnFamily(const DbCore& core, const ColumnFamily& handle, Call call)
   });
 }
 
+// The same for a call that fails once the database is closed.
+template <typename Call>
+auto OnOpen(const DbCore& core, Call call) {
+  return Forward(core, [&]() -> decltype(call()) {
+    if (core.closed()) return ClosedError();
+    return call();
+  });
+}
+
 // The same for a call that needs a writable database: returns call(db).
 template <typename Call>
 auto OnWritable(DbCore& core, Call call) {
-  using Result = std::invoke_result_t<Call, DbImpl&>;
-  return Forward(core, [&]() -> Result {
+  return OnOpen(core, [&]() -> std::invoke_result_t<Call, DbImpl&> {
     if (core.submitter() == nullptr) return core.ReadOnlyError();
     return call(static_cast<DbImpl&>(core));
   });
@@ -524,12 +532,12 @@ absl::Status DB::SetOptions(const ColumnFamily& family,
 }
 
 absl::StatusOr<Options> DB::GetOptions() const {
-  return Forward(*impl_, [&] { return impl_->GetOptions(); });
+  return OnOpen(*impl_, [&] { return impl_->GetOptions(); });
 }
 
 absl::StatusOr<ColumnFamilyOptions> DB::GetOptions(
     const ColumnFamily& family) const {
-  return Forward(*impl_, [&] { return impl_->GetOptions(family); });
+  return OnOpen(*impl_, [&] { return impl_->GetOptions(family); });
 }
 
 absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTables() const {
@@ -544,7 +552,7 @@ absl::StatusOr<std::vector<LiveTable>> DB::GetLiveTablesOf(
 }
 
 absl::Status DB::CatchUp() {
-  return Forward(*impl_, [&] { return impl_->CatchUp(); });
+  return OnOpen(*impl_, [&] { return impl_->CatchUp(); });
 }
 
 absl::StatusOr<std::unique_ptr<UpdateIterator>> DB::GetUpdatesSince(
@@ -556,11 +564,11 @@ absl::StatusOr<std::unique_ptr<UpdateIterator>> DB::GetUpdatesSince(
 }
 
 absl::Status DB::Resume() {
-  return Forward(*impl_, [&] { return impl_->Resume(); });
+  return OnOpen(*impl_, [&] { return impl_->Resume(); });
 }
 
 absl::Status DB::WaitForIdle() {
-  return Forward(*impl_, [&] { return impl_->WaitForIdle(); });
+  return OnOpen(*impl_, [&] { return impl_->WaitForIdle(); });
 }
 
 Metrics DB::GetMetrics() const {
@@ -602,13 +610,13 @@ absl::StatusOr<uint64_t> DB::GetIntProperty(const ColumnFamily& handle,
 }
 
 absl::Status DB::VerifyChecksums() {
-  return Forward(*impl_, [&] { return impl_->VerifyChecksums(); });
+  return OnOpen(*impl_, [&] { return impl_->VerifyChecksums(); });
 }
 
 absl::StatusOr<uint64_t> DB::CreateCheckpoint(const CheckpointOptions& options,
                                               const std::string& path) {
-  return Forward(*impl_,
-                 [&] { return CreateCheckpointOf(*impl_, options, path); });
+  return OnOpen(*impl_,
+                [&] { return CreateCheckpointOf(*impl_, options, path); });
 }
 
 absl::StatusOr<std::vector<uint64_t>> DB::ApproximateSizes(

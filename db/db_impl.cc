@@ -205,14 +205,12 @@ std::shared_ptr<Family> DbImpl::FindFamily(std::string_view name) {
 
 absl::StatusOr<ColumnFamily> DbImpl::CreateColumnFamily(
     const ColumnFamilyOptions& options, std::string_view name) {
-  if (closed()) return ClosedError();
   absl::StatusOr<ColumnFamily> family = family_manager_.Create(options, name);
   if (family.ok()) tuner_.NoteFamilies();
   return family;
 }
 
 absl::Status DbImpl::DropColumnFamily(const ColumnFamily& handle) {
-  if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   LISSOM_RETURN_IF_ERROR(family_manager_.Drop(*family));
@@ -232,7 +230,6 @@ std::string DbImpl::DatabaseId() {
 }
 
 absl::Status DbImpl::Resume() {
-  if (closed()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(errors_.Resume());
   tuner_.SaveNow();
   return absl::OkStatus();
@@ -248,7 +245,6 @@ absl::Status DbImpl::SyncWal() {
 }
 
 absl::Status DbImpl::VerifyChecksums() {
-  if (closed()) return ClosedError();
   {
     // It holds the manifest's lock while it reads, as an edit does.
     const DbState::Editing editing(state_, StallCause::kManifest);
@@ -320,7 +316,6 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
                                   const ColumnFamily& handle,
                                   std::optional<std::string_view> begin,
                                   std::optional<std::string_view> end) {
-  if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   Keyspace& keyspace = family->keyspace();
@@ -348,20 +343,13 @@ absl::Status DbImpl::Freeze(const std::vector<uint32_t>& families,
 absl::Status DbImpl::SetOptions(
     const ColumnFamily& handle,
     const std::map<std::string, std::string>& changes) {
-  if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   return tuner_.SetOptions(*family, changes);
 }
 
-absl::StatusOr<Options> DbImpl::GetOptions() {
-  if (closed()) return ClosedError();
-  return tuner_.GetOptions();
-}
-
 absl::StatusOr<ColumnFamilyOptions> DbImpl::GetOptions(
     const ColumnFamily& handle) {
-  if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   return family->keyspace().CopyOfOptions();
@@ -378,12 +366,6 @@ absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables(
   if (only != nullptr) return tables;
   for (const std::shared_ptr<Family>& family : OtherFamilies()) add(*family);
   return tables;
-}
-
-absl::Status DbImpl::CatchUp() {
-  if (closed()) return ClosedError();
-  return absl::FailedPreconditionError(
-      "only a database that was opened read-only can catch up");
 }
 
 absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {

@@ -107,12 +107,11 @@ class DbImpl final : public DbCore, private DbOwner {
   }
   absl::Status SetOptions(const ColumnFamily& family,
                           const std::map<std::string, std::string>& changes);
-  absl::StatusOr<Options> GetOptions() override;
+  absl::StatusOr<Options> GetOptions() override { return tuner_.GetOptions(); }
   absl::StatusOr<ColumnFamilyOptions> GetOptions(
       const ColumnFamily& family) override;
   absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) override;
-  absl::Status CatchUp() override;
   absl::Status Freeze(const std::vector<uint32_t>& families,
                       FrozenDbUser use) override;
 
@@ -121,7 +120,6 @@ class DbImpl final : public DbCore, private DbOwner {
   const std::shared_ptr<FileSystem>& file_system() const override {
     return parts_.source->file_system;
   }
-  Logger& log() override { return *parts_.options.info_log; }
   const DbDeps& deps() const { return deps_; }  // For the facades.
 
  private:

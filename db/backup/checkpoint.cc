@@ -312,7 +312,6 @@ absl::Status WriteCheckpoint(const FrozenDb& db,
 absl::StatusOr<uint64_t> CreateCheckpointOf(DbCore& db,
                                             const CheckpointOptions& options,
                                             const std::string& path) {
-  if (db.closed()) return ClosedError();
   const std::string to = WithoutTrailingSlashes(path);
   // Check this before the flush: a call with wrong arguments changes nothing.
   LISSOM_RETURN_IF_ERROR(CheckCheckpointPath(*db.file_system(), to));

@@ -36,7 +36,7 @@ namespace lissom {
 
 class DbCore;
 
-// Implements DB::CreateCheckpoint.
+// Implements DB::CreateCheckpoint, for a database that is open.
 absl::StatusOr<uint64_t> CreateCheckpointOf(DbCore& db,
                                             const CheckpointOptions& options,
                                             const std::string& path);

@@ -92,7 +92,7 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
   Reader& reader() const { return *reader_; }
   std::unique_ptr<Iterator> NewIterator(const ReadOptions& options);
 
-  // As in lissom/db.h. Only a writable database overrides Write and PutLarge.
+  // As in lissom/db.h. DB rejects most calls after Close before they get here.
   virtual absl::Status Close() = 0;
   virtual absl::Status Write(const WriteOptions&, const WriteBatch&) {
     return ReadOnlyError();
@@ -105,8 +105,8 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
                                 std::string_view /*value*/) {
     return ReadOnlyError();
   }
-  virtual absl::Status Resume() = 0;
-  virtual absl::Status WaitForIdle() = 0;
+  virtual absl::Status Resume() { return absl::OkStatus(); }
+  virtual absl::Status WaitForIdle() { return absl::OkStatus(); }
   virtual absl::Status VerifyChecksums() = 0;
   struct Measured {
     Metrics metrics;
@@ -126,7 +126,10 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
       const ColumnFamily& family) = 0;
   virtual absl::StatusOr<std::vector<LiveTable>> GetLiveTables(
       const Family* only) = 0;
-  virtual absl::Status CatchUp() = 0;
+  virtual absl::Status CatchUp() {
+    return absl::FailedPreconditionError(
+        "only a database that was opened read-only can catch up");
+  }
   // Lends `use` the present state of the column families with these ids, or of
   // all if there are none, for a checkpoint or a backup. Returns its result.
   virtual absl::Status Freeze(
@@ -135,7 +138,7 @@ class DbCore : public std::enable_shared_from_this<DbCore> {
 
   // It can write a checkpoint, even if the database is read-only.
   virtual const std::shared_ptr<FileSystem>& file_system() const = 0;
-  virtual Logger& log() = 0;
+  Logger& log() const { return *reader_->deps().log; }
   // These two are null if the database is read-only.
   virtual Submitter* submitter() { return nullptr; }
   virtual CommitClaims* commit_claims() { return nullptr; }

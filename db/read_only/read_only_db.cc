@@ -440,7 +440,6 @@ std::string ReadOnlyDb::DatabaseId() {
 }
 
 absl::StatusOr<Options> ReadOnlyDb::GetOptions() {
-  if (closed()) return ClosedError();
   Options options = given_.WithSizesOf(options_);
   for (const std::shared_ptr<Family>& family : OtherFamilies()) {
     LISSOM_ASSIGN_OR_RETURN(
@@ -452,7 +451,6 @@ absl::StatusOr<Options> ReadOnlyDb::GetOptions() {
 
 absl::StatusOr<ColumnFamilyOptions> ReadOnlyDb::GetOptions(
     const ColumnFamily& handle) {
-  if (closed()) return ClosedError();
   LISSOM_ASSIGN_OR_RETURN(const std::shared_ptr<Family> family,
                           UseFamily(handle));
   if (family->id == 0) return static_cast<const ColumnFamilyOptions&>(options_);
@@ -479,7 +477,6 @@ absl::Status ReadOnlyDb::VerifyChecksums() {
 }
 
 absl::Status ReadOnlyDb::VerifyFiles() {
-  if (closed()) return ClosedError();
   // The manifest that was valid at the open may have been removed.
   const auto present_manifest = [this] {
     return LoadManifest(options_.file_system, source_->directory);

@@ -75,16 +75,9 @@ class ReadOnlyDb final : public DbCore {
   std::shared_ptr<Family> FindFamily(std::string_view name) override;
   std::map<std::string, absl::Status> UnreadableFamilies() override;
 
-  // These do nothing.
-  absl::Status Resume() override { return WaitForIdle(); }
-  absl::Status WaitForIdle() override {
-    return closed() ? ClosedError() : absl::OkStatus();
-  }
-
   const std::shared_ptr<FileSystem>& file_system() const override {
     return options_.file_system;
   }
-  Logger& log() override { return *options_.info_log; }
 
  private:
   Ref<const FollowerState> State() const;
