@@ -38,24 +38,13 @@
 namespace lissom {
 namespace {
 
-// The numbers of the files of a database, ascending.
-struct NumberedFiles {
-  std::vector<uint64_t> tables;  // Including the automatic blob files.
-  std::vector<uint64_t> blobs;
-  std::vector<uint64_t> logs;
-  std::vector<uint64_t> manifests;
-  bool has_current = false;
-};
+// The numbers of the files of a database by their type, ascending. Automatic
+// blob files are named like tables, and are among them.
+using NumberedFiles = std::map<FileType, std::vector<uint64_t>>;
 
 NumberedFiles ByType(const std::vector<FoundFile>& files) {
   NumberedFiles all;
-  for (const FoundFile& file : files) {
-    if (file.type == FileType::kCurrent) all.has_current = true;
-    if (file.type == FileType::kTable) all.tables.push_back(file.number);
-    if (file.type == FileType::kBlob) all.blobs.push_back(file.number);
-    if (file.type == FileType::kWal) all.logs.push_back(file.number);
-    if (file.type == FileType::kManifest) all.manifests.push_back(file.number);
-  }
+  for (const FoundFile& file : files) all[file.type].push_back(file.number);
   return all;
 }
 
@@ -141,8 +130,8 @@ class Repairer {
     });
     LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, manifests));
     LISSOM_ASSIGN_OR_RETURN(
-        remains_,
-        ReadManifestRemains(files, directory, ByType(found_.own).manifests));
+        remains_, ReadManifestRemains(files, directory,
+                                      ByType(found_.own)[FileType::kManifest]));
     ManifestState known = remains_.state;
     known.manifest_number =
         ReadCurrent(files, directory).value_or(known.manifest_number);
@@ -159,14 +148,13 @@ class Repairer {
         // The new id keeps this origin, because the blob files stay.
         if (!remains_.has_state) remains_.state.database_id = file.id;
       }
-      const auto has = [this](FileType type) {
-        return std::ranges::count(found_.own, type, &FoundFile::type) != 0;
-      };
+      const NumberedFiles own = ByType(found_.own);
       // Releases that give origins to files also mark ingested tables, but only
       // in a writable open that succeeds. That leaves LOG or the reserve.
       const bool has_marks =
-          has(FileType::kIngestMark) ||
-          (has_origins && (has(FileType::kInfoLog) || has(FileType::kReserve)));
+          own.contains(FileType::kIngestMark) ||
+          (has_origins && (own.contains(FileType::kInfoLog) ||
+                           own.contains(FileType::kReserve)));
       LISSOM_ASSIGN_OR_RETURN(found_,
                               SortOutFiles(files, directory, names, known,
                                            /*is_whole=*/false, has_marks));
@@ -174,9 +162,9 @@ class Repairer {
     present_ = ByType(found_.own);
     // The lost manifest may have been overwritten with anything.
     for (const FoundFile& file : found_.foreign) {
-      if (present_.manifests.empty() && file.type == FileType::kManifest &&
-          file.number < found_.next_number)
-        present_.manifests.push_back(file.number);
+      if (present_[FileType::kManifest].empty() &&
+          file.type == FileType::kManifest && file.number < found_.next_number)
+        present_[FileType::kManifest].push_back(file.number);
     }
     found_.ReserveNumbers(remains_.state);
     return absl::OkStatus();
@@ -190,7 +178,7 @@ class Repairer {
           job_.directory(), ": is an unfinished checkpoint or restore"));
     }
     const ManifestState& known = remains_.state;
-    std::erase_if(present_.logs, [&](uint64_t number) {
+    std::erase_if(present_[FileType::kWal], [&](uint64_t number) {
       if (number < known.min_log_number) flushed_logs_.push_back(number);
       return number < known.min_log_number;
     });
@@ -215,7 +203,7 @@ class Repairer {
   }
 
   absl::Status SurveyLogs() {
-    logs_ = std::make_unique<LogSalvage>(job_, present_.logs);
+    logs_ = std::make_unique<LogSalvage>(job_, present_[FileType::kWal]);
     return logs_->Survey();
   }
 
@@ -246,7 +234,7 @@ class Repairer {
                     .directory = job_.directory(),
                     .mode = job_.options().wal_recovery_mode,
                     .manifest = state,
-                    .present = present_.logs},
+                    .present = present_[FileType::kWal]},
                    [&](std::string_view batch, SequenceNumber first) {
                      lacks_ingestion_ |=
                          first > state.last_sequence && IsIngestMarker(batch);
@@ -261,12 +249,10 @@ class Repairer {
     return absl::IsDataLoss(log_damage_) ? absl::OkStatus() : log_damage_;
   }
 
-  bool LacksFiles() const {
+  bool LacksFiles() {
     for (const DataFile& file : DataFilesOf(remains_.state.tables)) {
-      const std::vector<uint64_t>& all = file.type_of_name() == FileType::kBlob
-                                             ? present_.blobs
-                                             : present_.tables;
-      if (!std::binary_search(all.begin(), all.end(), file.number)) return true;
+      const std::vector<uint64_t>& all = present_[file.type_of_name()];
+      if (!std::ranges::binary_search(all, file.number)) return true;
     }
     return !log_damage_.ok();
   }
@@ -298,7 +284,7 @@ class Repairer {
     for (VersionEdit::Family& family : state.families) {
       const std::string name = job_.NameOf(family.id);
       if (saved_.Has(name) &&
-          (present_.manifests.size() > 1 ||
+          (present_[FileType::kManifest].size() > 1 ||
            ResultSettings(saved_, name) == ResultSettings(recorded, name)))
         family.settings.reset();
     }
@@ -329,7 +315,8 @@ class Repairer {
       log_damage_ = absl::OkStatus();
     }
     // Only the manifest could tell a user's file from an overwritten log.
-    for (const uint64_t log : ByType(found_.foreign).logs) {
+    NumberedFiles foreign = ByType(found_.foreign);
+    for (const uint64_t log : foreign[FileType::kWal]) {
       if (log < state.min_log_number ||
           log >= found_.next_number + kMaxNumberGap)
         continue;
@@ -360,7 +347,7 @@ class Repairer {
   // tables of every family reach the logs that are left.
   bool AreMissingLogsFlushed() {
     if (!logs_->begin().has_value()) return false;
-    const std::vector<uint64_t>& present = present_.logs;
+    const std::vector<uint64_t>& present = present_[FileType::kWal];
     for (const VersionEdit::LogCreated& log : remains_.state.logs) {
       if (log.number > present.front() &&
           !std::binary_search(present.begin(), present.end(), log.number)) {
@@ -559,14 +546,14 @@ class Repairer {
         if (!used.contains(number)) names.push_back(name("", number).substr(1));
       }
     };
-    add(present_.tables, TableFileName);
-    add(present_.blobs, BlobFileName);
+    add(present_[FileType::kTable], TableFileName);
+    add(present_[FileType::kBlob], BlobFileName);
     if (logs_ != nullptr) {
       add(flushed_logs_, WalFileName);
-      add(present_.logs, WalFileName);
+      add(present_[FileType::kWal], WalFileName);
     }
-    add(present_.manifests, ManifestFileName);
-    if (present_.has_current) names.emplace_back("CURRENT");
+    add(present_[FileType::kManifest], ManifestFileName);
+    if (present_.contains(FileType::kCurrent)) names.emplace_back("CURRENT");
     return names;
   }
 
