@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/compaction/fit_plan.h"
 #include "db/family/family.h"
@@ -11,6 +10,7 @@
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -78,13 +78,11 @@ void WarnIfTooLarge(const DbDeps& deps, const Keyspace& keyspace) {
       return;
     }
   }
-  deps.options.info_log->Log(
-      LogLevel::kWarning,
-      absl::StrCat(
-          "column family ", Escape(FamilyNameOf(keyspace.source())),
-          " has a table of ", bytes,
-          " bytes, which is more than the free disk space. Until the table can "
-          "be split, the space of its overwritten values cannot be reclaimed"));
+  LogQuietly(
+      *deps.options.info_log, LogLevel::kWarning, "column family ",
+      Escape(FamilyNameOf(keyspace.source())), " has a table of ", bytes,
+      " bytes, which is more than the free disk space. Until the table can "
+      "be split, the space of its overwritten values cannot be reclaimed");
 }
 
 }  // namespace

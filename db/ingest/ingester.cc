@@ -23,6 +23,7 @@
 #include "lissom/write_batch.h"
 #include "util/error.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 #include "util/threads/sync_point.h"
@@ -636,10 +637,9 @@ class Ingestion {
                                      : part.paths[file - without_path]);
       }
     }
-    deps_.options.info_log->Log(
-        LogLevel::kInfo,
-        absl::StrCat("ingested ", edit.added.size(),
-                     " tables, last sequence number ", *edit.last_sequence));
+    LogQuietly(*deps_.options.info_log, LogLevel::kInfo, "ingested ",
+               edit.added.size(), " tables, last sequence number ",
+               *edit.last_sequence);
     for (const Target& target : targets_) WarnOfLastingValues(*target.part);
   }
 
@@ -653,12 +653,10 @@ class Ingestion {
             absl::ZeroDuration()) {
       return;
     }
-    deps_.options.info_log->Log(
-        LogLevel::kWarning,
-        absl::StrCat(
-            values, " ingested values never expire, although column family ",
-            Escape(part.family->name),
-            " has expire_after: see IngestOptions::apply_expire_after"));
+    LogQuietly(*deps_.options.info_log, LogLevel::kWarning, values,
+               " ingested values never expire, although column family ",
+               Escape(part.family->name),
+               " has expire_after: see IngestOptions::apply_expire_after");
   }
 
   const DbDeps& deps_;

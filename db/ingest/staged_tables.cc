@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "db/backup/checked_copy.h"
 #include "db/compaction/part_runner.h"
 #include "db/data_files/ingest_mark.h"
@@ -22,6 +21,7 @@
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -373,10 +373,8 @@ void StagedTables::RemoveSources() const {
   const auto report = [this](const absl::Status& status) {
     // A file that was named twice is gone already.
     if (status.ok() || IsMissingFile(status)) return;
-    deps_.options.info_log->Log(
-        LogLevel::kWarning,
-        absl::StrCat("an ingested file may still have its old name: ",
-                     PlainText(status)));
+    LogQuietly(*deps_.options.info_log, LogLevel::kWarning,
+               "an ingested file may still have its old name: ", status);
   };
   std::set<std::string> directories;
   for (const IngestPart& part : parts_) {
