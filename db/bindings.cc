@@ -71,11 +71,7 @@ absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
 absl::StatusOr<std::unique_ptr<DB>> Open(const Options& options,
                                          const std::string& path,
                                          const BindingOptions& binding) {
-  return Guarded([&]() -> absl::StatusOr<std::unique_ptr<DB>> {
-    LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<DbCore> core,
-                            DbImpl::Open(options, path, binding));
-    return DbAccess::NewDb(std::move(core));
-  });
+  return Guarded([&] { return DbImpl::Open(options, path, binding); });
 }
 
 absl::Status OpenAllTables(DB& db) {

@@ -167,9 +167,7 @@ absl::StatusOr<std::unique_ptr<DB>> DB::OpenReadOnly(const Options& options,
                                                      const std::string& path) {
   return Guarded([&]() -> absl::StatusOr<std::unique_ptr<DB>> {
     LISSOM_ASSIGN_OR_RETURN(const Options all, WithSavedOptions(options, path));
-    LISSOM_ASSIGN_OR_RETURN(std::shared_ptr<DbCore> impl,
-                            OpenReadOnlyDb(all, path));
-    return std::unique_ptr<DB>(new DB(std::move(impl)));
+    return OpenReadOnlyDb(all, path);
   });
 }
 

@@ -16,7 +16,7 @@
 
 namespace lissom {
 
-absl::StatusOr<std::shared_ptr<DbImpl>> DbImpl::Open(
+absl::StatusOr<std::unique_ptr<DB>> DbImpl::Open(
     const Options& options, const std::string& path,
     const BindingOptions& binding) {
   std::shared_ptr<DbImpl> db;
@@ -26,7 +26,7 @@ absl::StatusOr<std::shared_ptr<DbImpl>> DbImpl::Open(
     db = std::move(opened);
   };
   LISSOM_RETURN_IF_ERROR(OpenDb(options, path, start, binding));
-  return db;
+  return DbAccess::NewDb(std::move(db));
 }
 
 DbImpl::DbImpl(OpenedDb parts)

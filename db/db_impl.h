@@ -57,9 +57,9 @@ namespace lissom {
 class DbImpl final : public DbCore, private DbOwner {
  public:
   // DB::Open without the facade.
-  static absl::StatusOr<std::shared_ptr<DbImpl>> Open(
+  static absl::StatusOr<std::unique_ptr<DB>> Open(
       const Options& options, const std::string& path,
-      const BindingOptions& binding = {});
+      const BindingOptions& binding);
   ~DbImpl() override;
 
   // As in lissom/db.h.

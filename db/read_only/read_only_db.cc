@@ -102,7 +102,7 @@ absl::Status CheckHasAll(const std::vector<UnreadableFamily>& unreadable) {
 
 }  // namespace
 
-absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
+absl::StatusOr<std::unique_ptr<DB>> OpenReadOnlyDb(
     const Options& given, const std::string& given_path) {
   Options options = given;
   // A read-only open ignores both, so their combination must not be refused.
@@ -141,7 +141,8 @@ absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(
   deps.recovery_mode = options.wal_recovery_mode;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<StateFollower> follower,
                           StateFollower::Open(deps));
-  return DbCore::Share(new ReadOnlyDb(given, options, std::move(follower)));
+  return DbAccess::NewDb(
+      DbCore::Share(new ReadOnlyDb(given, options, std::move(follower))));
 }
 
 absl::StatusOr<std::vector<std::string>> ListFamilies(

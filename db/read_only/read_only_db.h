@@ -44,8 +44,8 @@
 namespace lissom {
 
 // DB::OpenReadOnly without the facade.
-absl::StatusOr<std::shared_ptr<DbCore>> OpenReadOnlyDb(const Options& options,
-                                                       const std::string& path);
+absl::StatusOr<std::unique_ptr<DB>> OpenReadOnlyDb(const Options& options,
+                                                   const std::string& path);
 
 // DB::ListColumnFamilies.
 absl::StatusOr<std::vector<std::string>> ListFamilies(const Options& options,
