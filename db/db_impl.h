@@ -50,7 +50,6 @@
 #include "db/transaction/commit_claims.h"
 #include "db/write/lock_table.h"
 #include "lissom/db.h"
-#include "util/error.h"
 
 namespace lissom {
 

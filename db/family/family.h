@@ -10,7 +10,6 @@
 #define LISSOM_DB_FAMILY_FAMILY_H_
 
 #include <atomic>
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>

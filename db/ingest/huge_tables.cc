@@ -5,7 +5,6 @@
 
 #include "absl/time/time.h"
 #include "db/compaction/fit_plan.h"
-#include "db/family/family.h"
 #include "db/files/disk_space.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/jobs/db_state.h"

@@ -15,7 +15,6 @@
 #include "db/output/flush_job.h"
 #include "db/read_only/followed_memtables.h"
 #include "db/read_only/table_keeper.h"
-#include "util/error.h"
 #include "util/hash.h"
 #include "util/memory/block_cache.h"
 #include "util/quiet_log.h"

@@ -22,7 +22,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -36,8 +35,6 @@
 #include "db/read_only/follower_state.h"
 #include "db/read_only/state_follower.h"
 #include "lissom/options.h"
-#include "lissom/update_iterator.h"
-#include "util/error.h"
 #include "util/threads/mutex.h"
 #include "util/threads/published.h"
 
