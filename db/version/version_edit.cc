@@ -1,13 +1,12 @@
 #include "db/version/version_edit.h"
 
 #include <algorithm>
-#include <initializer_list>
 #include <iterator>
-#include <limits>
 #include <type_traits>
 
 #include "absl/strings/str_cat.h"
 #include "db/version/version.h"
+#include "table/format/field_values.h"
 #include "util/coding.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -104,46 +103,30 @@ constexpr uint64_t kRequiredTableTags =
     Bit(kTableSmallest) | Bit(kTableLargest) | Bit(kTableSmallestSequence) |
     Bit(kTableLargestSequence);
 
-std::string Varints(std::initializer_list<uint64_t> numbers) {
-  std::string bytes;
-  for (const uint64_t number : numbers) AppendVarint64(&bytes, number);
-  return bytes;
-}
-
-void AppendField(std::string* to, uint8_t tag, std::string_view value) {
+void AppendBytes(std::string* to, uint8_t tag, std::string_view value) {
   to->push_back(static_cast<char>(tag));
   AppendLengthPrefixed(to, value);
 }
 
-void AppendNumber(std::string* to, uint8_t tag, uint64_t value) {
-  to->push_back(static_cast<char>(tag));
-  AppendVarint64(to, VarintLength(value));
-  AppendVarint64(to, value);
+void AppendField(std::string* to, uint8_t tag, const auto&... values) {
+  std::string bytes;
+  fields::AppendAll(&bytes, values...);
+  AppendBytes(to, tag, bytes);
 }
 
 void AppendIfAny(std::string* to, uint8_t tag, uint64_t value) {
-  if (value != 0) AppendNumber(to, tag, value);
+  if (value != 0) AppendField(to, tag, value);
 }
 
-std::string BytesOfId(const FileId& id) {
-  std::string bytes;
-  AppendFixed64(&bytes, id.high);
-  AppendFixed64(&bytes, id.low);
-  return bytes;
-}
-
-void AppendKey(std::string* to, uint8_t tag, const InternalKey& key) {
-  std::string value = key.user_key;
-  AppendFixed64(&value, key.trailer);
-  AppendField(to, tag, value);
+template <typename T>
+void AppendIfAny(std::string* to, uint8_t tag, const std::optional<T>& value) {
+  if (value.has_value()) AppendField(to, tag, *value);
 }
 
 void AppendIfAny(std::string* to, uint8_t tag, const std::vector<Cover>& all) {
   for (const Cover& cover : all) {
-    std::string value = Varints({cover.oldest, cover.newest});
-    AppendLengthPrefixed(&value, cover.begin);
-    value.append(cover.end);
-    AppendField(to, tag, value);
+    AppendField(to, tag, cover.oldest, cover.newest, cover.begin.size(),
+                cover.begin, cover.end);
   }
 }
 
@@ -152,18 +135,18 @@ void AppendIfAny(std::string* to, uint8_t tag,
   if (uses.empty()) return;
   std::string value;
   AppendBlobUses(uses, &value);
-  AppendField(to, tag, value);
+  AppendBytes(to, tag, value);
 }
 
 void AppendTable(std::string* to, const TableMetadata& table) {
-  AppendNumber(to, kTableNumber, table.number);
-  AppendNumber(to, kTableSize, table.size);
-  AppendNumber(to, kTableTailSize, table.tail_size);
-  AppendField(to, kTableId, BytesOfId(table.id));
-  AppendKey(to, kTableSmallest, table.smallest);
-  AppendKey(to, kTableLargest, table.largest);
-  AppendNumber(to, kTableSmallestSequence, table.smallest_sequence);
-  AppendNumber(to, kTableLargestSequence, table.largest_sequence);
+  AppendField(to, kTableNumber, table.number);
+  AppendField(to, kTableSize, table.size);
+  AppendField(to, kTableTailSize, table.tail_size);
+  AppendField(to, kTableId, table.id);
+  AppendField(to, kTableSmallest, table.smallest);
+  AppendField(to, kTableLargest, table.largest);
+  AppendField(to, kTableSmallestSequence, table.smallest_sequence);
+  AppendField(to, kTableLargestSequence, table.largest_sequence);
   ForEachOptionalField(table, [to](uint8_t tag, const auto& member) {
     AppendIfAny(to, tag, member);
   });
@@ -178,9 +161,7 @@ void AppendFamily(std::string* to, const VersionEdit::Family& family) {
   if (!family.merge_operator.empty()) {
     AppendField(to, kFamilyMergeOperator, family.merge_operator);
   }
-  if (family.settings.has_value()) {
-    AppendField(to, kFamilySettings, *family.settings);
-  }
+  AppendIfAny(to, kFamilySettings, family.settings);
 }
 
 absl::Status Malformed(absl::string_view what, uint8_t tag) {
@@ -217,41 +198,12 @@ bool ReadField(Decoder* in, uint8_t* tag, std::string_view* value) {
 // Each of the following functions reads one value. It returns false unless
 // `bytes` are exactly such a value, within its limits.
 
-// For all unsigned types and bool. The value may be at most `max`.
-template <typename T>
-bool ReadNumber(std::string_view bytes, T* to,
-                uint64_t max = std::numeric_limits<T>::max()) {
-  static_assert(std::is_unsigned_v<T>);
-  Decoder in(bytes);
-  uint64_t value;
-  if (!in.ReadVarint64(&value) || !in.empty() || value > max) return false;
-  *to = static_cast<T>(value);
-  return true;
-}
-
 bool ReadSequence(std::string_view bytes, SequenceNumber* to) {
-  return ReadNumber(bytes, to, kMaxSequence);
-}
-
-bool ReadFileNumber(std::string_view bytes, uint64_t* to) {
-  return ReadNumber(bytes, to, kMaxFileNumber);
-}
-
-bool ReadId(Decoder* in, FileId* to) {
-  return in->ReadFixed64(&to->high) && in->ReadFixed64(&to->low);
-}
-
-bool ReadIdField(std::string_view bytes, FileId* to) {
-  Decoder in(bytes);
-  return ReadId(&in, to) && in.empty();
+  return fields::Decode(bytes, to) && *to <= kMaxSequence;
 }
 
 bool ReadKey(std::string_view bytes, InternalKey* to) {
-  if (bytes.size() < sizeof to->trailer) return false;
-  const size_t key_size = bytes.size() - sizeof to->trailer;
-  to->trailer = DecodeFixed64(bytes.data() + key_size);
-  to->user_key = bytes.substr(0, key_size);
-  return TrailerSequence(to->trailer) <= kMaxSequence;
+  return fields::Decode(bytes, to) && to->view().sequence() <= kMaxSequence;
 }
 
 bool ReadLevel(Decoder* in, int* to) {
@@ -262,52 +214,39 @@ bool ReadLevel(Decoder* in, int* to) {
 }
 
 bool ReadLogCreated(std::string_view bytes, VersionEdit::LogCreated* to) {
-  Decoder in(bytes);
-  return in.ReadVarint64(&to->number) && IsFileNumber(to->number) &&
-         ReadId(&in, &to->id) && in.empty();
+  return fields::Decode(bytes, &to->number, &to->id) &&
+         IsFileNumber(to->number);
 }
 
 bool ReadLogClosed(std::string_view bytes, VersionEdit::LogClosed* to) {
   Decoder in(bytes);
-  return in.ReadVarint64(&to->number) && IsFileNumber(to->number) &&
-         in.ReadVarint64(&to->length) && in.ReadFixed64(&to->chain_hash) &&
+  return fields::ReadAll(in, &to->number, &to->length) &&
+         IsFileNumber(to->number) && in.ReadFixed64(&to->chain_hash) &&
          in.empty();
 }
 
-bool ReadRemovedTable(Decoder in, VersionEdit::RemovedTable* to) {
-  return ReadLevel(&in, &to->level) && in.ReadVarint64(&to->number) &&
-         IsFileNumber(to->number) && in.empty();
-}
-
-bool ReadDroppedFamily(std::string_view bytes, uint32_t* to) {
-  Decoder in(bytes);
-  return in.ReadVarint32(to) && *to != 0 && in.empty();
+// Only kRemovedFamilyTable has a family, which is never the default one.
+bool ReadRemovedTable(uint8_t tag, Decoder in, VersionEdit::RemovedTable* to) {
+  return (tag == kRemovedTable ||
+          (in.ReadVarint32(&to->family) && to->family != 0)) &&
+         ReadLevel(&in, &to->level) && fields::Decode(in.rest(), &to->number) &&
+         IsFileNumber(to->number);
 }
 
 bool ReadFlushedFamily(std::string_view bytes, VersionEdit::FlushedFamily* to) {
-  Decoder in(bytes);
-  return in.ReadVarint32(&to->id) && in.ReadVarint64(&to->sequence) &&
-         to->sequence <= kMaxSequence && in.empty();
+  return fields::Decode(bytes, &to->id, &to->sequence) &&
+         to->sequence <= kMaxSequence;
 }
 
 bool ReadExpiryJump(std::string_view bytes, ExpiryJump* to) {
-  Decoder in(bytes);
-  return in.ReadVarint64(&to->after) && to->after <= kMaxSequence &&
-         in.ReadVarint64(&to->time) && in.empty();
-}
-
-// A removed table of another family than the default one.
-bool ReadRemovedFamilyTable(std::string_view bytes,
-                            VersionEdit::RemovedTable* to) {
-  Decoder in(bytes);
-  return in.ReadVarint32(&to->family) && to->family != 0 &&
-         ReadRemovedTable(in, to);
+  return fields::Decode(bytes, &to->after, &to->time) &&
+         to->after <= kMaxSequence;
 }
 
 bool ReadCover(std::string_view bytes, Cover* to) {
   Decoder in(bytes);
   std::string_view begin;
-  if (!in.ReadVarint64(&to->oldest) || !in.ReadVarint64(&to->newest) ||
+  if (!fields::ReadAll(in, &to->oldest, &to->newest) ||
       !in.ReadLengthPrefixed(&begin)) {
     return false;
   }
@@ -328,13 +267,13 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
                                    TableMetadata* to) {
   switch (tag) {
     case kTableNumber:
-      return ReadFileNumber(value, &to->number) && to->number != 0;
+      return fields::Decode(value, &to->number) && IsFileNumber(to->number);
     case kTableSize:
-      return ReadNumber(value, &to->size);
+      return fields::Decode(value, &to->size);
     case kTableTailSize:
-      return ReadNumber(value, &to->tail_size);
+      return fields::Decode(value, &to->tail_size);
     case kTableId:
-      return ReadIdField(value, &to->id);
+      return fields::Decode(value, &to->id);
     case kTableSmallest:
       return ReadKey(value, &to->smallest);
     case kTableLargest:
@@ -355,7 +294,7 @@ std::optional<bool> ReadTableField(uint8_t tag, std::string_view value,
   std::optional<bool> valid;
   ForEachOptionalField(*to, [&]<typename T>(uint8_t its_tag, T& member) {
     if constexpr (std::is_unsigned_v<T>) {
-      if (its_tag == tag) valid = ReadNumber(value, &member);
+      if (its_tag == tag) valid = fields::Decode(value, &member);
     }
   });
   return valid;
@@ -443,14 +382,14 @@ absl::Status ReadFamily(std::string_view bytes, VersionEdit::Family* to) {
 
 // Reads a value that an edit may have only once. False: it is malformed, or the
 // edit already has one.
-template <typename T, typename ReadValue>
-bool ReadOnce(std::string_view bytes, std::optional<T>* to, ReadValue read) {
-  return !to->has_value() && read(bytes, &to->emplace());
+template <typename T>
+bool ReadOnce(std::string_view bytes, std::optional<T>* to) {
+  return !to->has_value() && fields::Decode(bytes, &to->emplace());
 }
 
-bool ReadString(std::string_view bytes, std::string* to) {
-  *to = bytes;
-  return true;
+bool ReadOnce(std::string_view bytes, std::optional<uint64_t>* to,
+              uint64_t max) {
+  return ReadOnce(bytes, to) && *to <= max;
 }
 
 // Reads one field of an edit. False: the value is malformed. nullopt: the tag
@@ -460,22 +399,22 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
                                   VersionEdit* to) {
   switch (tag) {
     case kComparator:
-      return ReadOnce(value, &to->comparator, ReadString);
+      return ReadOnce(value, &to->comparator);
     case kDatabaseId:
-      return ReadOnce(value, &to->database_id, ReadIdField);
+      return ReadOnce(value, &to->database_id);
     case kMinLogNumber:
-      return ReadOnce(value, &to->min_log_number, ReadFileNumber);
+      return ReadOnce(value, &to->min_log_number, kMaxFileNumber);
     case kNextFileNumber:
-      return ReadOnce(value, &to->next_file_number, ReadFileNumber);
+      return ReadOnce(value, &to->next_file_number, kMaxFileNumber);
     case kFlushedSequence:
-      return ReadOnce(value, &to->flushed_sequence, ReadSequence);
+      return ReadOnce(value, &to->flushed_sequence, kMaxSequence);
     case kLastSequence:
-      return ReadOnce(value, &to->last_sequence, ReadSequence);
+      return ReadOnce(value, &to->last_sequence, kMaxSequence);
     case kExpiredTime:
-      return to->expired_time == 0 && ReadNumber(value, &to->expired_time) &&
-             to->expired_time != 0;
+      return to->expired_time == 0 &&
+             fields::Decode(value, &to->expired_time) && to->expired_time != 0;
     case kFirstEmptyLog:
-      return ReadNumber(value, &to->first_empty_log);
+      return fields::Decode(value, &to->first_empty_log);
     case kExpiryJump:
       return ReadExpiryJump(value, &to->expiry_jumps.emplace_back());
     case kLogCreated:
@@ -483,11 +422,11 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
     case kLogClosed:
       return ReadLogClosed(value, &to->logs_closed.emplace_back());
     case kRemovedTable:
-      return ReadRemovedTable(Decoder(value), &to->removed.emplace_back());
     case kRemovedFamilyTable:
-      return ReadRemovedFamilyTable(value, &to->removed.emplace_back());
+      return ReadRemovedTable(tag, Decoder(value), &to->removed.emplace_back());
     case kDroppedFamily:
-      return ReadDroppedFamily(value, &to->dropped_families.emplace_back());
+      return fields::Decode(value, &to->dropped_families.emplace_back()) &&
+             to->dropped_families.back() != 0;
     case kFlushedFamily:
       return ReadFlushedFamily(value, &to->flushed_families.emplace_back());
     default:
@@ -524,49 +463,42 @@ std::string VersionEdit::Encode() const {
   ForEachFeature(needs, [&out](std::string_view name) {
     AppendField(&out, kNeeds, name);
   });
-  if (comparator.has_value()) AppendField(&out, kComparator, *comparator);
-  if (database_id.has_value()) {
-    AppendField(&out, kDatabaseId, BytesOfId(*database_id));
-  }
-  const auto append_optional = [&out](uint8_t tag,
-                                      const std::optional<uint64_t>& value) {
-    if (value.has_value()) AppendNumber(&out, tag, *value);
-  };
-  append_optional(kMinLogNumber, min_log_number);
-  append_optional(kNextFileNumber, next_file_number);
-  append_optional(kFlushedSequence, flushed_sequence);
-  append_optional(kLastSequence, last_sequence);
+  AppendIfAny(&out, kComparator, comparator);
+  AppendIfAny(&out, kDatabaseId, database_id);
+  AppendIfAny(&out, kMinLogNumber, min_log_number);
+  AppendIfAny(&out, kNextFileNumber, next_file_number);
+  AppendIfAny(&out, kFlushedSequence, flushed_sequence);
+  AppendIfAny(&out, kLastSequence, last_sequence);
   AppendIfAny(&out, kExpiredTime, expired_time);
   AppendIfAny(&out, kFirstEmptyLog, first_empty_log);
   for (const ExpiryJump& jump : expiry_jumps) {
-    AppendField(&out, kExpiryJump, Varints({jump.after, jump.time}));
+    AppendField(&out, kExpiryJump, jump.after, jump.time);
   }
   for (const Family& family : families) {
     std::string value;
     AppendFamily(&value, family);
-    AppendField(&out, kFamily, value);
+    AppendBytes(&out, kFamily, value);
   }
   for (const LogCreated& log : logs_created) {
-    AppendField(&out, kLogCreated, Varints({log.number}) + BytesOfId(log.id));
+    AppendField(&out, kLogCreated, log.number, log.id);
   }
   for (const LogClosed& log : logs_closed) {
-    std::string value = Varints({log.number, log.length});
-    AppendFixed64(&value, log.chain_hash);
-    AppendField(&out, kLogClosed, value);
+    std::string hash;
+    AppendFixed64(&hash, log.chain_hash);
+    AppendField(&out, kLogClosed, log.number, log.length, hash);
   }
   for (const uint32_t family : dropped_families) {
-    AppendNumber(&out, kDroppedFamily, family);
+    AppendField(&out, kDroppedFamily, family);
   }
   for (const FlushedFamily& family : flushed_families) {
-    AppendField(&out, kFlushedFamily, Varints({family.id, family.sequence}));
+    AppendField(&out, kFlushedFamily, family.id, family.sequence);
   }
   for (const RemovedTable& table : removed) {
     const auto level = static_cast<uint64_t>(table.level);
     if (table.family == 0) {
-      AppendField(&out, kRemovedTable, Varints({level, table.number}));
+      AppendField(&out, kRemovedTable, level, table.number);
     } else {
-      AppendField(&out, kRemovedFamilyTable,
-                  Varints({table.family, level, table.number}));
+      AppendField(&out, kRemovedFamilyTable, table.family, level, table.number);
     }
   }
   std::string value;  // All tables share its memory.
@@ -574,7 +506,7 @@ std::string VersionEdit::Encode() const {
     value.clear();
     AppendVarint64(&value, static_cast<uint64_t>(table.level));
     AppendTable(&value, table.table);
-    AppendField(&out, kNewTable, value);
+    AppendBytes(&out, kNewTable, value);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "lissom/write_batch.h"
+#include "table/format/field_values.h"
 #include "table/format/format.h"
 #include "util/coding.h"
 
@@ -106,11 +107,8 @@ void AppendBlobUses(std::span<const BlobUse> uses, std::string* to) {
       AppendVarint64(to, static_cast<uint8_t>(use.file.kind));
       if (use.file.is_adopted()) AppendVarint64(to, use.file.value_bytes);
     }
-    AppendVarint64(to, use.file.number);
-    AppendVarint64(to, use.file.size);
-    AppendFixed64(to, use.file.id.high);
-    AppendFixed64(to, use.file.id.low);
-    AppendVarint64(to, use.bytes);
+    fields::AppendAll(to, use.file.number, use.file.size, use.file.id,
+                      use.bytes);
   }
 }
 
@@ -120,9 +118,8 @@ bool DecodeBlobUses(std::string_view bytes, std::vector<BlobUse>* uses) {
   do {
     BlobUse use;
     BlobFileInfo& file = use.file;
-    if (!ReadKindAndNumber(in, file) || !in.ReadVarint64(&file.size) ||
-        !in.ReadFixed64(&file.id.high) || !in.ReadFixed64(&file.id.low) ||
-        !in.ReadVarint64(&use.bytes) ||
+    if (!ReadKindAndNumber(in, file) ||
+        !fields::ReadAll(in, &file.size, &file.id, &use.bytes) ||
         file.number <= (uses->empty() ? 0 : uses->back().file.number) ||
         file.size <= kBlobHeaderBytes || file.size > kMaxFileBytes ||
         use.bytes == 0 || use.bytes > file.size - kBlobHeaderBytes) {
