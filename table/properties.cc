@@ -1,5 +1,8 @@
 #include "table/properties.h"
 
+#include <type_traits>
+
+#include "table/format/field_values.h"
 #include "table/format/table_ends.h"
 #include "table/packed/value_dictionary.h"
 #include "util/coding.h"
@@ -7,183 +10,138 @@
 namespace lissom {
 namespace {
 
-// A reader must know all odd tags in the file.
-enum Tag : uint64_t {
-  kComparator = 1,
-  // Filter id, then 1 if a reader that does not know it may ignore the filter.
-  kFilter = 3,
-  kHasHeads = 4,
-  kEntries = 6,
-  kTombstones = 8,
-  kRawKeyBytes = 10,
-  kRawValueBytes = 12,
-  kDataBlocks = 14,
-  kDataBytes = 16,
-  kSmallest = 18,
-  kLargest = 20,
-  kSmallestSequence = 22,
-  kLargestSequence = 24,
-  kCodec = 26,
-  kDictionary = 27,  // Offset and size, both varints.
-  kFamily = 28,
-  kRangeDeletes = 29,  // As kDictionary.
-  kFamilyName = 30,
-  kPrefixExtractor = 32,  // Its kind and its length, both varints.
-  kReplaces = 34,         // For each table a varint number, and its id.
-  kExternal = 36,
-  kBlobFiles = 37,
-  kIsBottommost = 38,
-  kFrameDictionary = 39,  // As kDictionary.
-  kSecondHalf = 40,
-  kHasLongKeys = 41,
-  kPackedValues = 43,  // For each dictionary two offsets and its size.
-  kHasWriteTimes = 44,
-  kPartialBefore = 51,  // For each table three varints.
-  kUnreached = 52,      // For each table a varint.
-  kPartialAfter = 53,   // As kPartialBefore.
-};
+// The tags that need more than the type of their member to be read.
+constexpr uint64_t kFilterTag = 3;
+constexpr uint64_t kRangeDeletesTag = 29;
+constexpr uint64_t kPrefixExtractorTag = 32;  // Its kind precedes its length.
+constexpr uint64_t kPackedValuesTag = 43;
 
 constexpr uint64_t kFixedLengthExtractor = 1;
 
-void PutBytes(std::string* to, uint64_t tag, std::string_view bytes) {
-  AppendVarint64(to, tag);
-  AppendLengthPrefixed(to, bytes);
+// Calls visit(tag, member, is_written) for each property, in the order of the
+// tags. A reader must know all odd tags in the file.
+void ForEachProperty(auto& p, auto visit) {
+  visit(1, p.comparator, true);
+  visit(kFilterTag, p.filter, true);
+  visit(4, p.has_heads, true);
+  visit(6, p.entries, true);
+  visit(8, p.tombstones, true);
+  visit(10, p.raw_key_bytes, true);
+  visit(12, p.raw_value_bytes, true);
+  visit(14, p.data_blocks, true);
+  visit(16, p.data_bytes, true);
+  visit(18, p.smallest, true);
+  visit(20, p.largest, true);
+  visit(22, p.smallest_sequence, true);
+  visit(24, p.largest_sequence, true);
+  visit(26, p.codec, true);
+  visit(27, p.dictionary, p.dictionary.has_value() && !p.may_have_frames());
+  visit(28, p.family, p.family != 0);
+  visit(kRangeDeletesTag, p.range_deletes, p.range_deletes.has_value());
+  visit(30, p.family_name, p.family != 0);
+  visit(kPrefixExtractorTag, p.prefix_length, p.prefix_length != 0);
+  visit(34, p.replaces, !p.replaces.empty());
+  visit(36, p.external, p.external);
+  visit(37, p.blob_files, !p.blob_files.empty());
+  visit(38, p.is_bottommost, p.is_bottommost);
+  visit(39, p.dictionary, p.dictionary.has_value() && p.may_have_frames());
+  visit(40, p.second_half, p.second_half != 0);
+  visit(41, p.has_long_keys, p.has_long_keys);
+  visit(kPackedValuesTag, p.value_dictionaries, p.codec == Codec::kPacked);
+  visit(44, p.has_write_times, p.has_write_times);
+  visit(51, p.step.before, !p.step.before.empty());
+  visit(52, p.step.unreached, !p.step.unreached.empty());
+  visit(53, p.step.after, !p.step.after.empty());
 }
 
-void PutNumber(std::string* to, uint64_t tag, uint64_t number) {
-  AppendVarint64(to, tag);
-  AppendVarint64(to, VarintLength(number));
-  AppendVarint64(to, number);
+void PutValue(std::string* to, const auto& value) { fields::Append(to, value); }
+
+void PutValue(std::string* to, Codec codec) {
+  fields::Append(to, static_cast<uint64_t>(codec));
 }
 
-void PutKey(std::string* to, uint64_t tag, const InternalKey& key) {
-  AppendVarint64(to, tag);
-  AppendVarint64(to, key.user_key.size() + sizeof key.trailer);
-  to->append(key.user_key);
-  AppendFixed64(to, key.trailer);
+// The 1 lets a reader that does not know the filter ignore it.
+void PutValue(std::string* to, FilterId filter) {
+  to->append({static_cast<char>(filter), 1});
 }
 
-void PutHandle(std::string* to, uint64_t tag,
-               const std::optional<BlockHandle>& handle) {
-  if (!handle.has_value()) return;
-  std::string place;
-  AppendVarint64(&place, handle->offset);
-  AppendVarint64(&place, handle->stored_size);
-  PutBytes(to, tag, place);
+void PutValue(std::string* to, const std::optional<BlockHandle>& block) {
+  if (block) fields::AppendAll(to, block->offset, block->stored_size);
 }
 
-void PutExtractor(std::string* to, uint64_t length) {
-  if (length == 0) return;
-  std::string field;
-  AppendVarint64(&field, kFixedLengthExtractor);
-  AppendVarint64(&field, length);
-  PutBytes(to, kPrefixExtractor, field);
+void PutValue(std::string* to, const ReplacedTable& table) {
+  fields::AppendAll(to, table.number, table.id);
 }
 
-void PutReplaced(std::string* to, const std::vector<ReplacedTable>& tables) {
-  if (tables.empty()) return;
-  std::string field;
-  for (const ReplacedTable& table : tables) {
-    AppendVarint64(&field, table.number);
-    AppendFixed64(&field, table.id.high);
-    AppendFixed64(&field, table.id.low);
+void PutValue(std::string* to, const PartialTable& table) {
+  fields::AppendAll(to, table.number, table.steps, table.entries);
+}
+
+void PutValue(std::string* to, const DictionaryCopies& copies) {
+  fields::AppendAll(to, copies.spare.offset, copies.in_tail.offset,
+                    copies.in_tail.stored_size);
+}
+
+void PutValue(std::string* to, const std::vector<BlobUse>& uses) {
+  AppendBlobUses(uses, to);
+}
+
+template <typename T>
+void PutValue(std::string* to, const std::vector<T>& list) {
+  for (const T& value : list) PutValue(to, value);
+}
+
+// Each GetValue reads a whole field, and returns false if it is malformed.
+template <typename T>
+bool GetValue(std::string_view field, T* value) {
+  if constexpr (std::is_enum_v<T> || std::is_same_v<T, bool>) {
+    uint64_t number = 0;
+    if (!fields::Decode(field, &number)) return false;
+    *value = static_cast<T>(number);
+    return true;
+  } else {
+    return fields::Decode(field, value);
   }
-  PutBytes(to, kReplaces, field);
 }
 
-void PutPartial(std::string* to, uint64_t tag,
-                const std::vector<PartialTable>& tables) {
-  std::string field;
-  for (const PartialTable& table : tables) {
-    for (const uint64_t number : {table.number, table.steps, table.entries})
-      AppendVarint64(&field, number);
-  }
-  if (!field.empty()) PutBytes(to, tag, field);
+bool GetValue(std::string_view field, std::optional<BlockHandle>* handle,
+              uint64_t max_size = kMaxBlockSize) {
+  uint64_t offset = 0;
+  uint32_t size = 0;
+  if (!fields::Decode(field, &offset, &size) || size > max_size) return false;
+  *handle = {.offset = offset, .stored_size = size, .raw_size = size};
+  return true;
 }
 
-void PutStepNotes(std::string* to, const StepNotes& notes) {
-  PutPartial(to, kPartialBefore, notes.before);
-  std::string field;
-  for (const uint64_t number : notes.unreached) AppendVarint64(&field, number);
-  if (!field.empty()) PutBytes(to, kUnreached, field);
-  PutPartial(to, kPartialAfter, notes.after);
+bool GetValue(std::string_view field, std::vector<BlobUse>* uses) {
+  return DecodeBlobUses(field, uses);
 }
 
-bool GetPartial(std::string_view bytes, std::vector<PartialTable>* tables) {
-  for (Decoder in(bytes); !in.empty();) {
-    PartialTable& table = tables->emplace_back();
-    if (!in.ReadVarint64(&table.number) || !in.ReadVarint64(&table.steps) ||
-        !in.ReadVarint64(&table.entries)) {
+bool GetElement(Decoder& in, uint64_t* n) { return in.ReadVarint64(n); }
+
+bool GetElement(Decoder& in, ReplacedTable* table) {
+  return fields::ReadAll(in, &table->number, &table->id);
+}
+
+bool GetElement(Decoder& in, PartialTable* table) {
+  return fields::ReadAll(in, &table->number, &table->steps, &table->entries);
+}
+
+bool GetElement(Decoder& in, DictionaryCopies* copies) {
+  uint64_t spare = 0, in_tail = 0;
+  uint32_t size = 0;
+  if (!fields::ReadAll(in, &spare, &in_tail, &size)) return false;
+  *copies = {.spare = {spare, size, size}, .in_tail = {in_tail, size, size}};
+  return size <= kMaxFrameBytes;
+}
+
+template <typename T>
+bool GetValue(std::string_view field, std::vector<T>* list,
+              size_t max_count = SIZE_MAX) {
+  for (Decoder in(field); !in.empty();) {
+    if (list->size() == max_count || !GetElement(in, &list->emplace_back()))
       return false;
-    }
   }
-  return true;
-}
-
-bool GetNumbers(std::string_view bytes, std::vector<uint64_t>* numbers) {
-  for (Decoder in(bytes); !in.empty();) {
-    if (!in.ReadVarint64(&numbers->emplace_back())) return false;
-  }
-  return true;
-}
-
-void PutDictionaries(std::string* to,
-                     const std::vector<DictionaryCopies>& dictionaries) {
-  std::string field;
-  for (const DictionaryCopies& copies : dictionaries) {
-    AppendVarint64(&field, copies.spare.offset);
-    AppendVarint64(&field, copies.in_tail.offset);
-    AppendVarint64(&field, copies.in_tail.stored_size);
-  }
-  PutBytes(to, kPackedValues, field);
-}
-
-bool GetDictionaries(std::string_view bytes,
-                     std::vector<DictionaryCopies>* dictionaries) {
-  for (Decoder in(bytes); !in.empty();) {
-    uint64_t spare, in_tail;
-    uint32_t size;
-    if (dictionaries->size() == kMaxValueDictionaries ||
-        !in.ReadVarint64(&spare) || !in.ReadVarint64(&in_tail) ||
-        !in.ReadVarint32(&size) || size > kMaxFrameBytes) {
-      return false;
-    }
-    dictionaries->push_back(
-        {.spare = {spare, size, size}, .in_tail = {in_tail, size, size}});
-  }
-  return true;
-}
-
-bool GetNumber(std::string_view bytes, uint64_t* number) {
-  Decoder in(bytes);
-  return in.ReadVarint64(number) && in.empty();
-}
-
-bool GetFlag(std::string_view bytes, bool* flag) {
-  uint64_t number = 0;
-  if (!GetNumber(bytes, &number)) return false;
-  *flag = number != 0;
-  return true;
-}
-
-bool GetKey(std::string_view bytes, InternalKey* key) {
-  if (bytes.size() < sizeof key->trailer) return false;
-  const size_t size = bytes.size() - sizeof key->trailer;
-  key->user_key.assign(bytes.substr(0, size));
-  key->trailer = DecodeFixed64(bytes.data() + size);
-  return true;
-}
-
-bool GetHandle(std::string_view bytes, uint64_t max_size,
-               std::optional<BlockHandle>* handle) {
-  Decoder in(bytes);
-  uint64_t offset, size;
-  if (!in.ReadVarint64(&offset) || !in.ReadVarint64(&size) || !in.empty() ||
-      size > max_size) {
-    return false;
-  }
-  const auto stored = static_cast<uint32_t>(size);
-  *handle = {.offset = offset, .stored_size = stored, .raw_size = stored};
   return true;
 }
 
@@ -191,18 +149,7 @@ bool GetExtractor(std::string_view bytes, uint64_t* length) {
   Decoder in(bytes);
   uint64_t kind;
   return in.ReadVarint64(&kind) &&
-         (kind != kFixedLengthExtractor || GetNumber(in.rest(), length));
-}
-
-bool GetReplaced(std::string_view bytes, std::vector<ReplacedTable>* tables) {
-  for (Decoder in(bytes); !in.empty();) {
-    ReplacedTable& table = tables->emplace_back();
-    if (!in.ReadVarint64(&table.number) || !in.ReadFixed64(&table.id.high) ||
-        !in.ReadFixed64(&table.id.low)) {
-      return false;
-    }
-  }
-  return true;
+         (kind != kFixedLengthExtractor || fields::Decode(in.rest(), length));
 }
 
 Flaw GetFilter(std::string_view bytes, FilterId* filter) {
@@ -220,115 +167,36 @@ Flaw GetFilter(std::string_view bytes, FilterId* filter) {
 // is unknown.
 std::optional<bool> GetProperty(uint64_t tag, std::string_view field,
                                 TableProperties* to) {
-  switch (tag) {
-    case kComparator:
-      to->comparator.assign(field);
-      return true;
-    case kHasHeads:
-      return GetFlag(field, &to->has_heads);
-    case kEntries:
-      return GetNumber(field, &to->entries);
-    case kTombstones:
-      return GetNumber(field, &to->tombstones);
-    case kRawKeyBytes:
-      return GetNumber(field, &to->raw_key_bytes);
-    case kRawValueBytes:
-      return GetNumber(field, &to->raw_value_bytes);
-    case kDataBlocks:
-      return GetNumber(field, &to->data_blocks);
-    case kDataBytes:
-      return GetNumber(field, &to->data_bytes);
-    case kSmallest:
-      return GetKey(field, &to->smallest);
-    case kLargest:
-      return GetKey(field, &to->largest);
-    case kSmallestSequence:
-      return GetNumber(field, &to->smallest_sequence);
-    case kLargestSequence:
-      return GetNumber(field, &to->largest_sequence);
-    case kCodec: {
-      uint64_t number = 0;
-      if (!GetNumber(field, &number)) return false;
-      to->codec = static_cast<Codec>(number);
-      return true;
-    }
-    case kDictionary:
-    case kFrameDictionary:
-      return GetHandle(field, kMaxBlockSize, &to->dictionary);
-    case kFamily:
-      return GetNumber(field, &to->family);
-    case kFamilyName:
-      to->family_name.assign(field);
-      return true;
-    case kRangeDeletes:
-      return GetHandle(field, kMaxRangeDeletesSize, &to->range_deletes);
-    case kPrefixExtractor:
-      return GetExtractor(field, &to->prefix_length);
-    case kReplaces:
-      return GetReplaced(field, &to->replaces);
-    case kExternal:
-      return GetFlag(field, &to->external);
-    case kBlobFiles:
-      return DecodeBlobUses(field, &to->blob_files);
-    case kIsBottommost:
-      return GetFlag(field, &to->is_bottommost);
-    case kSecondHalf:
-      return GetNumber(field, &to->second_half);
-    case kHasLongKeys:
-      return GetFlag(field, &to->has_long_keys);
-    case kPackedValues:
-      return to->codec == Codec::kPacked &&
-             GetDictionaries(field, &to->value_dictionaries);
-    case kHasWriteTimes:
-      return GetFlag(field, &to->has_write_times);
-    case kPartialBefore:
-      return GetPartial(field, &to->step.before);
-    case kUnreached:
-      return GetNumbers(field, &to->step.unreached);
-    case kPartialAfter:
-      return GetPartial(field, &to->step.after);
-    default:
-      return std::nullopt;
+  if (tag == kRangeDeletesTag)
+    return GetValue(field, &to->range_deletes, kMaxRangeDeletesSize);
+  if (tag == kPrefixExtractorTag)
+    return GetExtractor(field, &to->prefix_length);
+  if (tag == kPackedValuesTag) {
+    return to->codec == Codec::kPacked &&
+           GetValue(field, &to->value_dictionaries, kMaxValueDictionaries);
   }
+  std::optional<bool> is_valid;
+  // Inlined, so that each of the other properties costs only a comparison.
+  const auto get = [&](uint64_t its_tag, auto& member, bool)
+      __attribute__((always_inline)) {
+    if (its_tag == tag) is_valid = GetValue(field, &member);
+  };
+  ForEachProperty(*to, get);
+  return is_valid;
 }
 
 }  // namespace
 
 void TableProperties::AppendTo(std::string* to) const {
-  PutBytes(to, kComparator, comparator);
-  const char filter_field[] = {static_cast<char>(filter), 1};
-  PutBytes(to, kFilter, {filter_field, sizeof filter_field});
-  PutNumber(to, kHasHeads, has_heads ? 1 : 0);
-  PutNumber(to, kEntries, entries);
-  PutNumber(to, kTombstones, tombstones);
-  PutNumber(to, kRawKeyBytes, raw_key_bytes);
-  PutNumber(to, kRawValueBytes, raw_value_bytes);
-  PutNumber(to, kDataBlocks, data_blocks);
-  PutNumber(to, kDataBytes, data_bytes);
-  PutKey(to, kSmallest, smallest);
-  PutKey(to, kLargest, largest);
-  PutNumber(to, kSmallestSequence, smallest_sequence);
-  PutNumber(to, kLargestSequence, largest_sequence);
-  PutNumber(to, kCodec, static_cast<uint64_t>(codec));
-  if (!may_have_frames()) PutHandle(to, kDictionary, dictionary);
-  if (family != 0) PutNumber(to, kFamily, family);
-  PutHandle(to, kRangeDeletes, range_deletes);
-  if (family != 0) PutBytes(to, kFamilyName, family_name);
-  PutExtractor(to, prefix_length);
-  PutReplaced(to, replaces);
-  if (external) PutNumber(to, kExternal, 1);
-  if (!blob_files.empty()) {
-    std::string uses;
-    AppendBlobUses(blob_files, &uses);
-    PutBytes(to, kBlobFiles, uses);
-  }
-  if (is_bottommost) PutNumber(to, kIsBottommost, 1);
-  if (may_have_frames()) PutHandle(to, kFrameDictionary, dictionary);
-  if (second_half != 0) PutNumber(to, kSecondHalf, second_half);
-  if (has_long_keys) PutNumber(to, kHasLongKeys, 1);
-  if (codec == Codec::kPacked) PutDictionaries(to, value_dictionaries);
-  if (has_write_times) PutNumber(to, kHasWriteTimes, 1);
-  PutStepNotes(to, step);
+  std::string field;
+  ForEachProperty(*this, [&](uint64_t tag, const auto& value, bool is_written) {
+    if (!is_written) return;
+    field.clear();
+    if (tag == kPrefixExtractorTag) PutValue(&field, kFixedLengthExtractor);
+    PutValue(&field, value);
+    AppendVarint64(to, tag);
+    AppendLengthPrefixed(to, field);
+  });
 }
 
 std::optional<BlockHandle> TableProperties::SpareDictionary() const {
@@ -372,7 +240,7 @@ Flaw TableProperties::Decode(std::string_view bytes) {
     }
     if (tag <= last) return {.what = "properties out of order"};
     last = tag;
-    if (tag == kFilter) {
+    if (tag == kFilterTag) {
       if (Flaw flaw = GetFilter(field, &filter)) return flaw;
       continue;
     }
