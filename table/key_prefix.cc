@@ -1,6 +1,8 @@
 #include "table/key_prefix.h"
 
 #include <algorithm>
+#include <optional>
+#include <string>
 #include <utility>
 
 #include "table/table_iterator.h"
@@ -9,10 +11,6 @@
 
 namespace lissom {
 namespace {
-
-// Sorts after all versions of a key. No entry has this trailer, because
-// sequences begin at 1.
-constexpr uint64_t kBehindAllVersions = 0;
 
 class ReversePrefixIterator final : public InternalIterator {
  public:
@@ -24,10 +22,10 @@ class ReversePrefixIterator final : public InternalIterator {
 
   void SeekToFirst() override {
     if (!successor_.has_value()) return source_->SeekToFirst();
-    source_->Seek({*successor_, kBehindAllVersions});
+    source_->Seek({*successor_, kAfterAllVersions});
   }
   void SeekToLast() override {
-    source_->SeekForPrev({prefix_, kBehindAllVersions});
+    source_->SeekForPrev({prefix_, kAfterAllVersions});
   }
   void Seek(const InternalKeyView& target) override {
     const bool before =
@@ -64,18 +62,10 @@ uint32_t FirstPartitionFor(const TableIndex& index, std::string_view prefix) {
   }
   const std::optional<std::string> successor = PrefixSuccessor(prefix);
   if (!successor.has_value()) return 0;
-  return index.top->Find({*successor, kBehindAllVersions}, order);
+  return index.top->Find({*successor, kAfterAllVersions}, order);
 }
 
 }  // namespace
-
-std::optional<std::string> PrefixSuccessor(std::string_view prefix) {
-  const size_t last = prefix.find_last_not_of('\xff');
-  if (last == std::string_view::npos) return std::nullopt;
-  std::string successor(prefix.substr(0, last + 1));
-  successor.back() = static_cast<char>(static_cast<uint8_t>(prefix[last]) + 1);
-  return successor;
-}
 
 bool MayHavePrefix(const TableReader& table, std::string_view prefix,
                    const TableReadOptions& options) {

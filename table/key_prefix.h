@@ -12,8 +12,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
-#include <string>
 #include <string_view>
 
 #include "table/format/internal_key.h"
@@ -32,10 +30,6 @@ inline uint64_t PrefixHash(std::string_view prefix) { return ~KeyHash(prefix); }
 inline bool IsReverseOrder(const KeyOrder& order) {
   return order.CompareUser("a", "b") > 0;
 }
-
-// Returns the first string in byte order that comes after all that begin with
-// `prefix`. nullopt: there is none.
-std::optional<std::string> PrefixSuccessor(std::string_view prefix);
 
 // False: the filters of the table say that no entry begins with `prefix`. That
 // says nothing of its range deletes. True also if the filters have no prefixes

@@ -3,7 +3,6 @@
 #ifndef LISSOM_DB_READ_MERGED_ENTRY_H_
 #define LISSOM_DB_READ_MERGED_ENTRY_H_
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -15,10 +14,6 @@
 #include "table/table_reader.h"
 
 namespace lissom {
-
-// Sorts after every entry of its key, except one with sequence 0 and kind 0. No
-// database contains such an entry, because sequences begin at 1.
-inline constexpr uint64_t kAfterAllVersions = 0;
 
 struct MergedEntry {
   EntryCursor& versions;  // At the operand.

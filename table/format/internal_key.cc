@@ -27,6 +27,14 @@ absl::Time FromExpiryTime(ExpiryTime time) {
   return absl::FromUnixMicros(static_cast<int64_t>(time));
 }
 
+std::optional<std::string> PrefixSuccessor(std::string_view prefix) {
+  const size_t last = prefix.find_last_not_of('\xff');
+  if (last == std::string_view::npos) return std::nullopt;
+  std::string successor(prefix.substr(0, last + 1));
+  successor.back() = static_cast<char>(static_cast<uint8_t>(prefix[last]) + 1);
+  return successor;
+}
+
 std::string DebugString(const InternalKeyView& key) {
   return absl::StrCat(Escape(key.user_key), "@", key.sequence(), "#",
                       static_cast<int>(key.kind()));

@@ -14,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -90,6 +91,9 @@ constexpr uint64_t SeekTrailer(SequenceNumber sequence) {
 }
 // Sorts before every entry of its key: no real trailer is this large.
 inline constexpr uint64_t kBeforeAllVersions = ~uint64_t{0};
+// Sorts after every entry of its key, except one with sequence 0 and kind 0. No
+// database contains such an entry, because sequences begin at 1.
+inline constexpr uint64_t kAfterAllVersions = 0;
 constexpr SequenceNumber TrailerSequence(uint64_t trailer) {
   return trailer >> 8;
 }
@@ -121,6 +125,10 @@ struct InternalKey {
   InternalKeyView view() const { return {user_key, trailer}; }
   friend bool operator==(const InternalKey&, const InternalKey&) = default;
 };
+
+// Returns the first string in byte order that comes after all that begin with
+// `prefix`. nullopt: there is none.
+std::optional<std::string> PrefixSuccessor(std::string_view prefix);
 
 // "user key@sequence#kind", for messages and tests.
 std::string DebugString(const InternalKeyView& key);

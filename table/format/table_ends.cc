@@ -1,25 +1,11 @@
 #include "table/format/table_ends.h"
 
-#include <cstdint>
 #include <string>
 
 namespace lissom {
 namespace {
 
 enum class Side { kSmallest, kLargest };
-
-// Returns the first `size` bytes of the key. If `above` is set, they are
-// raised, so that in byte order the result comes after every key that begins
-// with them. The result is empty if there is no such string.
-std::string Shortened(std::string_view key, size_t size, bool above) {
-  std::string end(key.substr(0, size));
-  if (!above) return end;
-  while (!end.empty() && static_cast<uint8_t>(end.back()) == 0xff) {
-    end.pop_back();
-  }
-  if (!end.empty()) ++end.back();
-  return end;
-}
 
 InternalKey EndOf(const KeyOrder& order, const InternalKeyView& key,
                   const std::optional<EndLimit>& limit, Side side) {
@@ -31,7 +17,8 @@ InternalKey EndOf(const KeyOrder& order, const InternalKeyView& key,
   // If neighbouring tables have keys with a long common prefix, the end must be
   // longer to stay within the limit.
   for (size_t size = kLongEndBytes; size < key.user_key.size(); size *= 4) {
-    std::string end = Shortened(key.user_key, size, above);
+    std::string end(key.user_key.substr(0, size));
+    if (above) end = PrefixSuccessor(end).value_or("");
     if (end.empty()) continue;
     if (limit.has_value()) {
       const int beyond = order.CompareUser(end, limit->user_key) * outward;
