@@ -125,7 +125,10 @@ class TableReaderImpl final : public IndexedTable {
 
   void FetchLikelyEntry(const Walk& walk) const;
 
-  absl::Status ReadTail(uint64_t size, Tail* tail) const;
+  // Returns OK if there is no flaw in the block at `offset`.
+  absl::Status CheckFlaw(uint64_t offset, const Flaw& flaw) const {
+    return flaw ? fetcher_.Error(offset, flaw) : absl::OkStatus();
+  }
   absl::Status CheckHandle(const BlockHandle& handle, uint64_t named_at,
                            const char* flaw) const;
   absl::Status TailBlock(const BlockHandle& handle, Tail* tail,
@@ -148,13 +151,6 @@ class TableReaderImpl final : public IndexedTable {
   uint64_t compacted_bytes_ = 0;
   std::string first_key_;  // Only with compacted_bytes_.
 };
-
-// Reads the last `size` bytes of the file into `tail`.
-absl::Status TableReaderImpl::ReadTail(uint64_t size, Tail* tail) const {
-  tail->offset = fetcher_.file_size() - size;
-  tail->bytes.resize(size);
-  return fetcher_.Read(tail->offset, size, io_, tail->bytes.data());
-}
 
 // Checks that an uncompressed block can be where `handle` says. If not, the
 // error says `flaw`, for the block at `named_at`, which contains the handle.
@@ -193,9 +189,8 @@ absl::Status TableReaderImpl::TailBlock(const BlockHandle& handle, Tail* tail,
 absl::Status TableReaderImpl::LoadProperties(Tail* tail) {
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(footer_.properties, tail, &content));
-  if (Flaw flaw = properties_.Decode(content)) {
-    return fetcher_.Error(footer_.properties.offset, flaw);
-  }
+  LISSOM_RETURN_IF_ERROR(
+      CheckFlaw(footer_.properties.offset, properties_.Decode(content)));
   properties_.replaces = std::vector<ReplacedTable>();  // Frees their memory.
   properties_.step = {};
   const std::string_view ours = fetcher_.order().comparator().Name();
@@ -274,10 +269,7 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
                   "properties have an invalid block handle for range deletes"));
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
-  if (Flaw flaw = range_deletes_.Parse(content, handle.offset)) {
-    return fetcher_.Error(handle.offset, flaw);
-  }
-  return absl::OkStatus();
+  return CheckFlaw(handle.offset, range_deletes_.Parse(content, handle.offset));
 }
 
 // Replaces the top index, so that no read needs to know of the trim.
@@ -301,13 +293,12 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail,
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(footer_.top, tail, &content));
   top_ = MakeRef<IndexBlock>();
-  if (Flaw flaw = top_->Parse(content, fetcher_.order(), FilterId::kNone,
-                              footer_.top.offset)) {
-    return fetcher_.Error(footer_.top.offset, flaw);
-  }
-  if (Flaw flaw =
-          trimmed_bytes_ == 0 ? Flaw() : DropPartitionsBefore(first_key)) {
-    return fetcher_.Error(footer_.top.offset, flaw);
+  LISSOM_RETURN_IF_ERROR(CheckFlaw(
+      footer_.top.offset, top_->Parse(content, fetcher_.order(),
+                                      FilterId::kNone, footer_.top.offset)));
+  if (trimmed_bytes_ != 0) {
+    LISSOM_RETURN_IF_ERROR(
+        CheckFlaw(footer_.top.offset, DropPartitionsBefore(first_key)));
   }
   filter_places_ = FilterPlaces(top_->count());
   index_.fetcher = &fetcher_;
@@ -320,10 +311,9 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail,
   const BlockHandle handle = top_->handle(0);
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
   Ref<IndexBlock> single = MakeRef<IndexBlock>();
-  if (Flaw flaw = single->Parse(content, fetcher_.order(), properties_.filter,
-                                handle.offset)) {
-    return fetcher_.Error(handle.offset, flaw);
-  }
+  LISSOM_RETURN_IF_ERROR(CheckFlaw(
+      handle.offset, single->Parse(content, fetcher_.order(),
+                                   properties_.filter, handle.offset)));
   index_.single = std::move(single);
   return absl::OkStatus();
 }
@@ -337,15 +327,17 @@ absl::Status TableReaderImpl::Load(const TableReaderOptions& options) {
   uint64_t tail_size = options.tail_size;
   if (tail_size == 0 || tail_size > kMaxTail) tail_size = kTailGuess;
   tail_size = std::max<uint64_t>(tail_size, Footer::kSize);
-  Tail tail;
-  LISSOM_RETURN_IF_ERROR(ReadTail(std::min(tail_size, file_size), &tail));
+  tail_size = std::min(tail_size, file_size);
+  Tail tail = {file_size - tail_size, std::string(tail_size, '\0'), {}};
+  LISSOM_RETURN_IF_ERROR(
+      fetcher_.Read(tail.offset, tail_size, io_, tail.bytes.data()));
 
   const uint64_t footer_at = file_size - Footer::kSize;
-  if (Flaw flaw = footer_.Decode(
+  LISSOM_RETURN_IF_ERROR(CheckFlaw(
+      footer_at,
+      footer_.Decode(
           options.id, footer_at,
-          std::string_view(tail.bytes).substr(footer_at - tail.offset))) {
-    return fetcher_.Error(footer_at, flaw);
-  }
+          std::string_view(tail.bytes).substr(footer_at - tail.offset))));
   LISSOM_RETURN_IF_ERROR(LoadProperties(&tail));
   trimmed_bytes_ = options.trimmed_bytes;
   compacted_bytes_ = options.compacted_bytes;
