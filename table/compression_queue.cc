@@ -1,7 +1,7 @@
 #include "table/compression_queue.h"
 
 #include <algorithm>
-#include <array>
+#include <list>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,7 +16,6 @@ namespace {
 // A batch takes about a millisecond, much longer than waking a thread.
 constexpr size_t kBlocksInBatch = 48;
 constexpr size_t kMaxBatchBytes = size_t{192} << 10;
-constexpr uint64_t kBatchesInRing = 4;
 // A task ends after so many batches, because other work may wait for its
 // thread. A table must have as many before it gets help.
 constexpr size_t kBatchesOfTask = 8;
@@ -91,38 +90,57 @@ class CompressionQueue::Batch {
   std::string scratch_;
 };
 
-// What the builder shares with the tasks, of which there is one at a time.
+// What the builder shares with the tasks.
 // Batches have ascending numbers. One belongs to the thread that has taken it,
 // and otherwise to the builder.
 class CompressionQueue::Ring {
  public:
-  explicit Ring(BlockCompressor for_tasks) : for_tasks_(std::move(for_tasks)) {}
+  explicit Ring(size_t max_tasks)
+      : max_tasks_(max_tasks), batches_(2 * max_tasks + 2), states_(size()) {}
 
-  Batch& at(uint64_t number) { return batches_[number % kBatchesInRing]; }
-  const BlockCompressor& for_tasks() const { return for_tasks_; }
+  size_t size() const { return batches_.size(); }
+  Batch& at(uint64_t number) { return batches_[number % size()]; }
 
-  // True: the caller must start a task that calls Help.
-  bool Submit(uint64_t number) {
+  // True: the caller must start a task that calls Help. A further task is only
+  // started if the others have not yet taken the batch before this one.
+  bool Submit(uint64_t number, const BlockCompressor& own) {
     MutexLock lock(mu_);
+    const bool starts = tasks_ == 0 || (tasks_ < max_tasks_ && next_ < end_);
+    if (starts && tasks_ == compressors_) {
+      idle_.push_back(own.Twin());
+      ++compressors_;
+    }
+    if (starts) ++tasks_;
     StateOf(number) = State::kWaiting;
     end_ = number + 1;
     ++since_task_began_;
-    return !std::exchange(has_task_, true);
+    return starts;
   }
 
   // Has a task waited for its thread for a long time?
   bool LacksThread() {
     MutexLock lock(mu_);
-    return has_task_ && since_task_began_ > 4 * kBatchesOfTask;
+    return tasks_ > 0 && since_task_began_ > size() * kBatchesOfTask;
   }
 
   void Help() {
     MutexLock lock(mu_);
     since_task_began_ = 0;
+    std::list<BlockCompressor> taken;
+    taken.splice(taken.begin(), idle_, idle_.begin());
     for (size_t n = 0; n < kBatchesOfTask && next_ < end_; ++n) {
-      CompressNext(for_tasks_);
+      CompressNext(taken.front());
     }
-    has_task_ = false;
+    idle_.splice(idle_.begin(), taken);
+    --tasks_;
+  }
+
+  // Requires: all batches are compressed, so all compressors are idle.
+  uint64_t frame_check_failures() {
+    MutexLock lock(mu_);
+    uint64_t sum = 0;
+    for (const BlockCompressor& one : idle_) sum += one.frame_check_failures();
+    return sum;
   }
 
   // Returns whether the batch is compressed. With `must`, it is.
@@ -142,7 +160,7 @@ class CompressionQueue::Ring {
   enum class State : uint8_t { kWaiting, kCompressed, kFailed };
 
   State& StateOf(uint64_t number) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu_) {
-    return states_[number % kBatchesInRing];
+    return states_[number % size()];
   }
 
   void CompressNext(BlockCompressor& compressor)
@@ -160,15 +178,18 @@ class CompressionQueue::Ring {
     compressed_.SignalAll();
   }
 
-  BlockCompressor for_tasks_;
-  std::array<Batch, kBatchesInRing> batches_;
+  const size_t max_tasks_;
+  std::vector<Batch> batches_;
   Mutex mu_;  // No other lock is taken under it.
   CondVar compressed_;
-  std::array<State, kBatchesInRing> states_ ABSL_GUARDED_BY(mu_) = {};
+  std::vector<State> states_ ABSL_GUARDED_BY(mu_);
+  // There is one for each task. A task takes the one that was used last.
+  std::list<BlockCompressor> idle_ ABSL_GUARDED_BY(mu_);
+  size_t compressors_ = 0;  // Only the builder uses this count.
   // No thread has taken the batches from next_ up to end_.
   uint64_t next_ ABSL_GUARDED_BY(mu_) = 0;
   uint64_t end_ ABSL_GUARDED_BY(mu_) = 0;
-  bool has_task_ ABSL_GUARDED_BY(mu_) = false;
+  size_t tasks_ ABSL_GUARDED_BY(mu_) = 0;  // Those that wait or run.
   uint64_t since_task_began_ ABSL_GUARDED_BY(mu_) = 0;  // Batches.
 };
 
@@ -186,7 +207,7 @@ CompressionQueue::CompressionQueue(BlockCompressor& compressor,
 bool CompressionQueue::Begin() {
   bytes_until_asked_ = static_cast<int64_t>(batch_bytes_);
   if (!compressor_.has_work() || !spare_.is_wanted()) return false;
-  if (ring_ == nullptr) ring_ = std::make_shared<Ring>(compressor_.Twin());
+  if (ring_ == nullptr) ring_ = std::make_shared<Ring>(spare_.max_tasks);
   is_used_ = !ring_->LacksThread();
   return is_used_;
 }
@@ -197,7 +218,7 @@ void CompressionQueue::Add(const Block& block) {
 }
 
 void CompressionQueue::Submit() {
-  if (ring_->Submit(submitted_++)) {
+  if (ring_->Submit(submitted_++, compressor_)) {
     Quietly([this] {
       spare_.run([weak = std::weak_ptr(ring_)] {
         if (const std::shared_ptr<Ring> ring = weak.lock()) ring->Help();
@@ -220,7 +241,7 @@ absl::Status CompressionQueue::Deliver(
   Submit();
   if (all) is_used_ = false;
   for (; delivered_ < submitted_; ++delivered_) {
-    const bool is_full = submitted_ - delivered_ == kBatchesInRing;
+    const bool is_full = submitted_ - delivered_ == ring_->size();
     if (!ring_->Finish(delivered_, is_full || !is_used_, compressor_)) break;
     raw_bytes_ -= ring_->at(delivered_).raw_bytes();
     LISSOM_RETURN_IF_ERROR(ring_->at(delivered_).Deliver(place));
@@ -229,7 +250,7 @@ absl::Status CompressionQueue::Deliver(
 }
 
 uint64_t CompressionQueue::frame_check_failures() const {
-  return ring_ == nullptr ? 0 : ring_->for_tasks().frame_check_failures();
+  return ring_ == nullptr ? 0 : ring_->frame_check_failures();
 }
 
 }  // namespace lissom

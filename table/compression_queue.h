@@ -1,10 +1,10 @@
-// CompressionQueue lets a second thread compress some of the data blocks of a
-// table, while the builder makes the next ones. That takes a little more
-// processor time, so the queue is used only while a caller waits for the job.
+// CompressionQueue lets other threads compress and check the data blocks of a
+// table, while the builder makes the next ones. That takes a little more CPU
+// time, so the queue is used only while SpareThread::is_wanted says so.
 //
 //   Add --> [batch] [batch] [batch] [batch] --> Deliver, in the same order
 //                      |       |
-//                the builder   the spare thread
+//                the builder   spare threads
 //
 // The builder compresses a batch itself if the queue is full. So it never waits
 // for a task that has not begun.
@@ -30,7 +30,8 @@ namespace lissom {
 
 class CompressionQueue {
  public:
-  // About so much, from the first Add on.
+  // About so much with one spare thread, from the first Add on. Each further
+  // thread adds half as much, and a BlockCompressor.
   static constexpr size_t kMemoryBytes = size_t{2} << 20;
 
   struct Block {
@@ -62,7 +63,7 @@ class CompressionQueue {
                        absl::FunctionRef<absl::Status(const Block&)> place);
 
   uint64_t raw_bytes() const { return raw_bytes_; }  // 0: it is empty.
-  // Those of the spare thread. Requires: the queue is empty.
+  // Those of the spare threads. Requires: the queue is empty.
   uint64_t frame_check_failures() const;
 
  private:

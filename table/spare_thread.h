@@ -3,6 +3,7 @@
 #ifndef LISSOM_TABLE_SPARE_THREAD_H_
 #define LISSOM_TABLE_SPARE_THREAD_H_
 
+#include <cstddef>
 #include <functional>
 
 namespace lissom {
@@ -12,6 +13,7 @@ struct SpareThread {
   std::function<bool()> is_wanted = nullptr;
   // Runs a short task there: soon, much later, or never.
   std::function<void(std::function<void()>)> run = nullptr;
+  size_t max_tasks = 1;  // How many threads may help at the same time.
 };
 
 }  // namespace lissom

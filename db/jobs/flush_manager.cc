@@ -312,11 +312,11 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
     return deps_.state.stopping() || hurry_.load(std::memory_order_relaxed);
   };
   const auto flush = [&] {
-    return FlushMemtables(
-        deps_, keyspace, {sealed.memtable},
-        deps_.output.LimitedOutputs(keyspace.source(),
-                                    IoContext::Priority::kFlush, hurry),
-        &sealed);
+    return FlushMemtables(deps_, keyspace, {sealed.memtable},
+                          deps_.output.LimitedOutputs(
+                              keyspace.source(), IoContext::Priority::kFlush,
+                              hurry, sealed.memtable->memory_bytes()),
+                          &sealed);
   };
   absl::StatusOr<FlushResult> result = flush();
   // A file that cannot repeat an append gets reserved space only when it is

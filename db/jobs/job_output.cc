@@ -80,7 +80,8 @@ void JobOutput::ReportMergeFailure(const absl::Status& failure,
 
 OutputDeps JobOutput::LimitedOutputs(const TableSource& source,
                                      IoContext::Priority priority,
-                                     std::function<bool()> cancelled) {
+                                     std::function<bool()> cancelled,
+                                     size_t memtable_bytes) {
   OutputDeps deps = Outputs(source);
   if (deps_.options.rate_limiter != nullptr) {
     deps.may_append = [this, priority,
@@ -89,8 +90,20 @@ OutputDeps JobOutput::LimitedOutputs(const TableSource& source,
     };
     return deps;
   }
-  deps.spare_thread.is_wanted = [this] {
-    return deps_.state.throttle().active() || deps_.state.has_waiters();
+  // The memory budget does not count the buffers of a flush, so they must stay
+  // smaller than its memtable. A thread needs about 3 MiB. With more than
+  // eight, the flush could not make blocks fast enough.
+  constexpr size_t kMemtableBytesForThread = size_t{4} << 20;
+  const int threads = std::clamp(deps_.options.max_background_jobs - 1, 1, 8);
+  deps.spare_thread.max_tasks =
+      std::clamp<size_t>(memtable_bytes / kMemtableBytesForThread, 1,
+                         static_cast<size_t>(threads));
+  // With many CPUs, it is better to help before the writers have to wait.
+  const bool always =
+      deps.spare_thread.max_tasks > 1 && DefaultBackgroundJobs() > 2;
+  deps.spare_thread.is_wanted = [this, always] {
+    return always || deps_.state.throttle().active() ||
+           deps_.state.has_waiters();
   };
   // With two jobs, the threads for flushes and for compactions help each other.
   const auto spare = deps_.options.max_background_jobs <= 2 &&

@@ -8,6 +8,7 @@
 #define LISSOM_DB_JOBS_JOB_OUTPUT_H_
 
 #include <atomic>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string_view>
@@ -28,10 +29,12 @@ class JobOutput {
   OutputDeps Outputs(const TableSource& source);
   // The same, but the rate limiter, if there is one, limits what is written
   // until cancelled(). From then on a compaction fails with kCancelled, and a
-  // flush has no limit. Without a limiter, an idle thread may help the job.
+  // flush has no limit. Without a limiter, idle threads may help the job: one
+  // for a compaction, and more for the flush of a large memtable.
   OutputDeps LimitedOutputs(const TableSource& source,
                             IoContext::Priority priority,
-                            std::function<bool()> cancelled);
+                            std::function<bool()> cancelled,
+                            size_t memtable_bytes = 0);
 
   // Returns the bytes per second that the rate limiter grants to a compaction
   // of `plan_bytes`. It takes up to 100 ms, and what is granted is not written.

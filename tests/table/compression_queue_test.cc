@@ -1,8 +1,10 @@
 // A table has the same content, whenever a spare thread helps to build it.
 #include "table/compression_queue.h"
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <new>
 #include <span>
 #include <string>
@@ -83,6 +85,46 @@ TEST_F(CompressionQueueTest, ABusyThreadGetsOneTaskWhichMayOutliveTheBuilder) {
   BuildAndCheck();
   ASSERT_EQ(tasks.size(), 1u);
   tasks.front()();
+}
+
+TEST_F(CompressionQueueTest, BusyThreadsGetNoMoreTasksThanTheLimit) {
+  std::vector<Task> tasks;
+  options_.spare_thread.max_tasks = 5;
+  options_.spare_thread.run = [&](Task task) {
+    tasks.push_back(std::move(task));
+  };
+  BuildAndCheck();
+  EXPECT_EQ(tasks.size(), 5u);
+  for (const Task& task : tasks) task();
+}
+
+TEST_F(CompressionQueueTest, SeveralThreadsCompressValuesOfAnySize) {
+  const auto pool = Executor::NewThreadPool(4);
+  int tasks = 0;
+  options_.block_size = 4096;
+  options_.spare_thread.max_tasks = 4;
+  options_.spare_thread.run = [&](Task task) {
+    ++tasks;
+    pool->Schedule(Executor::Priority::kLow, std::move(task));
+  };
+  const std::vector<TestEntry> rows = AlikeEntries(3000);
+  for (const size_t kibibytes : {size_t{1}, size_t{20}, size_t{64}}) {
+    entries_ = AlikeEntries(static_cast<int>(5000 / kibibytes));
+    for (size_t row = 0; TestEntry & entry : entries_) {
+      while (entry.value.size() < kibibytes << 10)
+        entry.value += rows[row++ % rows.size()].value;
+    }
+    for (const bool packs : {false, true}) {
+      options_.packing.reset();
+      if (packs) {
+        options_.packing =
+            Packing{.known = std::make_shared<KnownDictionaries>(),
+                    .pool = std::make_shared<DictionaryPool>()};
+      }
+      BuildAndCheck();
+      EXPECT_GT(std::exchange(tasks, 0), 0) << kibibytes << " KiB";
+    }
+  }
 }
 
 TEST_F(CompressionQueueTest,
