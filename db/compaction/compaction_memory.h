@@ -49,6 +49,7 @@ class CompactionMemory {
   static constexpr size_t kMinLimiters = 4;
 
   explicit CompactionMemory(size_t limit) : limit_(limit) {}
+  size_t limit() const { return limit_; }
 
   // The memory of one compaction, until the object is destroyed. Only the
   // thread of the compaction uses it, and never while it holds `mu`.

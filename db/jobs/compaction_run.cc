@@ -14,6 +14,7 @@
 #include "db/compaction/compaction_job.h"
 #include "db/compaction/compaction_memory.h"
 #include "db/compaction/hidden_bytes.h"
+#include "db/compaction/plan_parts.h"
 #include "db/compaction/steps.h"
 #include "db/jobs/compaction_manager.h"
 #include "db/open/resources.h"
@@ -172,13 +173,16 @@ class CompactionManager::Run {
     }
     const std::shared_ptr<BlockCache>& cache = keyspace.source().cache;
     FitReadahead(plan, cache->capacity());
-    const size_t bytes =
-        BufferBytes(plan, options_,
-                    deps_.options.use_direct_io_for_flush_and_compaction) *
-        static_cast<size_t>(max_parts_);
-    CompactionMemory::Request memory(
-        SharedResources::Of(deps_.options).CompactionsFor(deps_.options), bytes,
-        deps_.mu, deps_.state.cv(), deps_.options.rate_limiter.get());
+    CompactionMemory& all_memory =
+        SharedResources::Of(deps_.options).CompactionsFor(deps_.options);
+    size_t bytes = BufferBytes(
+        plan, options_, deps_.options.use_direct_io_for_flush_and_compaction);
+    if (max_parts_ == Options::kAutoSubcompactions)
+      max_parts_ = AutomaticParts(all_memory.limit() / 2 / (bytes + 1));
+    bytes *= static_cast<size_t>(max_parts_);
+    CompactionMemory::Request memory(all_memory, bytes, deps_.mu,
+                                     deps_.state.cv(),
+                                     deps_.options.rate_limiter.get());
     // Close does not wait for the compactions of other databases.
     if (!memory.Wait([&] { return IsCancelled() || ending(); },
                      [this] { return deps_.state.throttle().active(); },
@@ -199,6 +203,22 @@ class CompactionManager::Run {
     const DiskSpace::Promise promise(
         deps_.space, std::min(plan.budget, BytesNeeded(plan)), MayBorrow(plan));
     return RunSteps();
+  }
+
+  // Only a compaction of level 0 is divided without being asked, because writes
+  // wait for it and no second one can run. Its steps become longer by the same
+  // factor, and need more disk space. A rate limiter would cancel the gain.
+  int AutomaticParts(size_t fit_into_memory) const {
+    const int jobs =
+        std::min(deps_.options.max_background_jobs, DefaultBackgroundJobs());
+    if (jobs <= 2 || plan_->start_level > 0 || plan_->has_little_space ||
+        deps_.options.rate_limiter != nullptr) {
+      return 1;
+    }
+    const size_t most =
+        std::min(fit_into_memory, static_cast<size_t>(jobs + 1) / 2);
+    return static_cast<int>(
+        CutPlan(*plan_, most, options_.target_file_size_base).size() + 1);
   }
 
   // After the first step, the tables of plan_ no longer keep their files.

@@ -4,6 +4,7 @@
 #include <array>
 #include <concepts>
 #include <iterator>
+#include <limits>
 #include <span>
 #include <type_traits>
 #include <utility>
@@ -49,8 +50,10 @@ struct FieldPrinter {
   Text operator()(OptionField::FileMode v) const {
     return absl::StrFormat("%o", *v.bits);
   }
-  Text operator()(OptionField::BlobSize v) const {
-    return *v.bytes == Options::kAutoBlobSize ? "auto" : (*this)(v.bytes);
+  template <typename Number>
+  Text operator()(OptionField::OrAuto<Number> v) const {
+    return *v.value == std::numeric_limits<Number>::max() ? "auto"
+                                                          : (*this)(v.value);
   }
   Text operator()(const double* v) const { return NumberValueText(*v); }
   template <typename Value>
@@ -150,9 +153,11 @@ struct FieldParser {
   Wanted operator()(OptionField::FileMode v) const {
     return Take(ParseFileMode(text), v.bits, kFileModeRule);
   }
-  Wanted operator()(OptionField::BlobSize v) const {
-    return Is("auto") ? Take<size_t>(Options::kAutoBlobSize, v.bytes, "")
-                      : (*this)(v.bytes);
+  template <typename Number>
+  Wanted operator()(OptionField::OrAuto<Number> v) const {
+    return Is("auto")
+               ? Take<Number>(std::numeric_limits<Number>::max(), v.value, "")
+               : (*this)(v.value);
   }
   Wanted operator()(double* v) const {
     return Take(ParseNumberValue(text), v, "a number");
@@ -273,7 +278,8 @@ std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
       {"hard_pending_compaction_bytes_limit",
        &o.hard_pending_compaction_bytes_limit, kTunable},
       {"ttl", &o.ttl, kTunable},
-      {"min_blob_size", OptionField::BlobSize{&o.min_blob_size}, kTunable},
+      {"min_blob_size", OptionField::OrAuto<size_t>{&o.min_blob_size},
+       kTunable},
       {"adaptive_compaction", &o.adaptive_compaction, kTunable},
       {"disable_auto_compactions", &o.disable_auto_compactions, kTunable}};
 }
@@ -309,7 +315,8 @@ std::vector<OptionField> FieldsOfDatabase(Options& options) {
       {"map_tables", &o.map_tables},
       {"max_space_bytes", &o.max_space_bytes, kTunable},
       {"max_total_wal_size", &o.max_total_wal_size, kTunable},
-      {"max_subcompactions", &o.max_subcompactions, kTunable},
+      {"max_subcompactions", OptionField::OrAuto<int>{&o.max_subcompactions},
+       kTunable},
       {"rate_limiter"},
       {"file_system"},
       {"clock"},

@@ -38,17 +38,19 @@ struct OptionField {
   struct FileMode {  // Its text is octal.
     int* bits;
   };
-  struct BlobSize {  // The text of kAutoBlobSize is "auto".
-    size_t* bytes;
+  template <typename Number>
+  struct OrAuto {  // The text of the largest number is "auto".
+    Number* value;
   };
   // std::monostate: an object that has no text, such as the file system.
   // size_t and uint64_t are each one of the two unsigned types.
   using Address = std::variant<
       std::monostate, bool*, int*, unsigned long*, unsigned long long*, double*,
       std::optional<int>*, std::optional<size_t>*, absl::Duration*,
-      WalRecoveryMode*, StatisticsLevel*, LogLevel*, FileMode, BlobSize,
-      MemtableRep*, std::vector<Compression>*, FilterPolicy*, PrefixExtractor*,
-      std::shared_ptr<const Comparator>*, std::shared_ptr<const MergeOperator>*,
+      WalRecoveryMode*, StatisticsLevel*, LogLevel*, FileMode, OrAuto<int>,
+      OrAuto<size_t>, MemtableRep*, std::vector<Compression>*, FilterPolicy*,
+      PrefixExtractor*, std::shared_ptr<const Comparator>*,
+      std::shared_ptr<const MergeOperator>*,
       std::shared_ptr<CompactionFilterFactory>*>;
 
   std::string_view name;

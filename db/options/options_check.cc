@@ -255,8 +255,9 @@ absl::Status Options::Validate() const {
              "max_open_files", "must be 64 to 2^30");
   faults.Add(Within(max_background_jobs, 1, 256), "max_background_jobs",
              "must be 1 to 256");
-  faults.Add(Within(max_subcompactions, 1, 64), "max_subcompactions",
-             "must be 1 to 64");
+  faults.Add(Within(max_subcompactions, 1, 64) ||
+                 max_subcompactions == kAutoSubcompactions,
+             "max_subcompactions", "must be 1 to 64");
   faults.Add(ttl >= absl::ZeroDuration() && ttl < absl::InfiniteDuration(),
              "ttl", "must not be negative or infinite");
   CheckFeatures(*this, faults);

@@ -23,6 +23,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
@@ -325,7 +326,13 @@ struct DBOptions {
   // The number of parts into which a large compaction is split, 1 to 64. The
   // parts run in parallel if the executor has free threads. With more parts,
   // level 0 is compacted sooner, but there are a few more small SSTables.
-  int max_subcompactions = 1;
+  //
+  // With kAutoSubcompactions, only compactions of level 0 are split, and only
+  // with 12 or more CPUs: into at most half as many parts as there are
+  // background jobs, if there is enough memory and disk space (docs/tuning.md).
+  int max_subcompactions = kAutoSubcompactions;
+  // The default of max_subcompactions, whose text is "auto".
+  static constexpr int kAutoSubcompactions = std::numeric_limits<int>::max();
 
   // Limits how fast flushes and compactions write SSTables
   // (lissom/rate_limiter.h). If null, there is no limit.

@@ -1,16 +1,20 @@
 // What decides the speed on many processors and with many tables, in counts.
 #include <atomic>
 #include <cerrno>
+#include <functional>
 #include <latch>
 #include <memory>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "util/os/processors.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::large_server_test {
@@ -104,6 +108,90 @@ TEST_F(LargeServerTest, OneFailedFlushAmongSeveralLosesNothingAndLeavesNoFile) {
   EXPECT_EQ(FilesWith(*disk_, ".sst").size(), size_t{kFamilies});
   EXPECT_EQ(ContentAt(OptionsOn(disk_), "/db").size(), size_t{kFamilies});
 }
+
+// Counts the tasks for compaction threads. They run only when the test waits,
+// so none runs while the job that has started it is at work.
+class LowTaskCounter final : public Executor {
+ public:
+  void Schedule(Priority priority, std::function<void()> task) override {
+    if (priority == Priority::kLow) ++tasks;
+    base_.Schedule(priority, std::move(task));
+  }
+  void Await(Wait& wait) override { base_.Await(wait); }
+
+  int tasks = 0;
+
+ private:
+  SimulatedExecutor base_{1};
+};
+
+TEST_F(LargeServerTest, TheJobsAndTheMemtableLimitTheThreadsThatHelpAFlush) {
+  options_.compression = {Compression::Zstd(1)};
+  options_.write_buffer_size = 32 << 20;
+  const auto tasks_with = [&](int jobs, int mebibytes) {
+    const auto executor = std::make_shared<LowTaskCounter>();
+    options_.executor = executor;
+    options_.file_system = std::make_shared<MemoryFileSystem>();
+    options_.max_background_jobs = jobs;
+    const std::unique_ptr<DB> db = Create(options_);
+    for (int i = 0; i < mebibytes; ++i)
+      PutKeys(*db, 500 * i, 500 * i + 500, std::string(2 << 10, 'v'));
+    int tasks = 0;
+    SyncPoints::Set("FlushManager:Writes", [&] { executor->tasks = 0; });
+    SyncPoints::Set("FlushManager:BeforeFlushInstall",
+                    [&] { tasks = executor->tasks; });
+    Must(db->Flush());
+    SyncPoints::ClearAll();
+    return tasks;
+  };
+  EXPECT_EQ(tasks_with(/*jobs=*/2, /*mebibytes=*/14), 1);
+  EXPECT_EQ(tasks_with(/*jobs=*/3, /*mebibytes=*/14), 2);
+  EXPECT_EQ(tasks_with(/*jobs=*/16, /*mebibytes=*/13), 3);
+  EXPECT_EQ(tasks_with(/*jobs=*/16, /*mebibytes=*/3), 1);
+}
+
+#ifdef LISSOM_CHECKS  // The test chooses the number of CPUs.
+// Each part of a compaction asks for a filter of its own.
+struct PartCounter final : CompactionFilterFactory {
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    ++parts;
+    return nullptr;
+  }
+  int parts = 0;
+};
+
+TEST_F(LargeServerTest, Level0IsCompactedInPartsThatFollowTheCpus) {
+  options_.target_file_size_base = 64 << 10;
+  options_.write_buffer_size = 4 << 20;
+  options_.memory_budget = size_t{1} << 30;
+  const auto parts_with = [&](int cpus) {
+    processors_in_tests = cpus;
+    const auto counter = std::make_shared<PartCounter>();
+    options_.compaction_filter_factory = counter;
+    options_.file_system = std::make_shared<MemoryFileSystem>();
+    const std::unique_ptr<DB> db = Create(options_);
+    for (int round = 0; round < 2; ++round) {
+      PutKeys(*db, 0, 2000, std::string(500, 'v'));
+      counter->parts = 0;
+      Must(db->CompactRange({.rewrite_last_level = round == 0}, {}, {}));
+    }
+    EXPECT_EQ(Must(db->GetOptions()).max_subcompactions,
+              options_.max_subcompactions);
+    processors_in_tests = 1;
+    return counter->parts;
+  };
+  options_.max_background_jobs = 16;
+  const int undivided = parts_with(/*cpus=*/2);
+  EXPECT_EQ(parts_with(/*cpus=*/16), undivided + 1);
+  EXPECT_EQ(parts_with(/*cpus=*/32), undivided + 3);
+  options_.max_subcompactions = 1;
+  EXPECT_EQ(parts_with(/*cpus=*/64), undivided);
+  options_.max_subcompactions = Options::kAutoSubcompactions;
+  options_.max_background_jobs = 2;
+  EXPECT_EQ(parts_with(/*cpus=*/64), undivided);
+}
+#endif  // LISSOM_CHECKS
 
 TEST_F(LargeServerTest, AFlushLooksOnlyAtTheTablesOfLevel0) {
   options_.target_file_size_base = 16 << 10;

@@ -30,7 +30,7 @@ int ProcessorsWithinQuota(FileSystem& machine_files, int processors) {
 
 int ProcessorsForJobs() {
 #ifdef LISSOM_CHECKS
-  return 1;  // A seed replays a test on any machine.
+  return processors_in_tests;
 #else
   // Options are made often. Relaxed: all threads find the same.
   static constinit std::atomic<int> known{0};

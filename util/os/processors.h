@@ -2,6 +2,7 @@
 #ifndef LISSOM_UTIL_OS_PROCESSORS_H_
 #define LISSOM_UTIL_OS_PROCESSORS_H_
 
+#include <atomic>
 #include <cstddef>
 
 #include "lissom/file_system.h"
@@ -14,6 +15,10 @@ int ProcessorsWithinQuota(FileSystem& machine_files, int processors);
 
 // The usable processors within the quota, as they were at the first call.
 int ProcessorsForJobs();
+#ifdef LISSOM_CHECKS
+// What it returns instead, so that a seed replays a test on any machine.
+inline std::atomic<int> processors_in_tests{1};
+#endif
 
 // The default of max_background_jobs.
 int BackgroundJobsFor(int processors);

@@ -119,6 +119,16 @@ TEST(OptionsText, TellsAutoFromTheDefaultOfEarlierReleases) {
   EXPECT_THAT(Options::FromText(earlier)->ToText(), HasSubstr(earlier));
 }
 
+TEST(OptionsText, MaxSubcompactionsIsAutoUnlessItIsANumber) {
+  EXPECT_THAT(Options().ToText(), HasSubstr("\nmax_subcompactions = auto\n"));
+  const auto one = Options::FromText("max_subcompactions = 1");
+  ASSERT_OK(one);
+  EXPECT_THAT(one->ToText(), HasSubstr("\nmax_subcompactions = 1\n"));
+  const auto again = Options::FromText("max_subcompactions = auto", *one);
+  ASSERT_OK(again);
+  EXPECT_EQ(again->max_subcompactions, Options::kAutoSubcompactions);
+}
+
 TEST(OptionsText, MinBlobSizeIsAutoUnlessItIsANumber) {
   EXPECT_THAT(Options().ToText(), HasSubstr("\nmin_blob_size = auto\n"));
   const absl::StatusOr<Options> off = Options::FromText("min_blob_size = 0");
