@@ -26,6 +26,8 @@ USES = {
     'refused': ' Any other value is rejected when the options are used.',
     'hidden': '',
 }
+# If a program sets these, even their defaults must reach the library.
+DERIVED_UNLESS_SET = ('max_background_jobs', 'max_subcompactions')
 # The functions of OptionText that read the types other than enums.
 PARSERS = {
     'boolean': 'toBoolean', 'int': 'toInt', 'long': 'toLong',
@@ -354,7 +356,11 @@ def copied(option: Option, value: str) -> str:
 def stored(option: Option, value: str, owner: Class) -> str:
     if 'map' in owner.traits:
         return f'put("{option.key}", {value})'
-    return f'this.{option.name} = {value}'
+    statement = f'this.{option.name} = {value}'
+    if option.use == 'served' and option.key in DERIVED_UNLESS_SET:
+        statement += ('; databaseTexts = OptionText.with(databaseTexts, '
+                      f'"{option.key}", OptionText.of(this.{option.name}))')
+    return statement
 
 
 def differs(option: Option) -> str:

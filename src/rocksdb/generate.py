@@ -14,6 +14,8 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 TABLE = Path(__file__).with_name("functions.txt")
+# The handle of options notes whether the program has set these.
+DERIVED_UNLESS_SET = ("max_background_jobs", "max_subcompactions")
 NOTICE = "Generated from src/rocksdb/functions.txt of lissom. Do not edit."
 
 # The words of the table that are no handles, and what they mean in C.
@@ -375,9 +377,12 @@ using namespace lissom::rocksdb_c;
         handle = f"{c_type(settings.handle)}* settings"
         for setting in settings.fields:
             getter_type = c_type(setting.getter_type)
+            note = ""
+            if setting.use == "served" and setting.name in DERIVED_UNLESS_SET:
+                note = f"\n  settings->has_{setting.name} = true;"
             yield f"""\
 void rocksdb_{setting.setter}({handle}, {c_type(setting.type)} value) {{
-  settings->{setting.name} = value;
+  settings->{setting.name} = value;{note}
   AfterChange(*settings);
 }}
 {getter_type} rocksdb_{settings.prefix}_get_{setting.name}({handle}) {{

@@ -62,6 +62,10 @@ std::shared_ptr<PoolExecutor> JoinDefaultPool(
                                         resources);
 }
 
+bool HasGivenCompactionThreads() {
+  return given_compaction_threads.load(std::memory_order_relaxed) != 0;
+}
+
 absl::Status SetDefaultPoolThreads(Executor::Priority priority, int threads) {
   return Guarded([&] {
     if (threads < 0) {

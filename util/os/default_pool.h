@@ -14,6 +14,9 @@ namespace lissom {
 std::shared_ptr<PoolExecutor> JoinDefaultPool(
     int jobs, const TaskQueues::Resources& resources);
 
+// Has the program set the number of threads for compactions?
+bool HasGivenCompactionThreads();
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_OS_DEFAULT_POOL_H_

@@ -22,6 +22,7 @@ rocksdb_options_t* OptionsCreateCopy(rocksdb_options_t* options) {
 
 void OptionsIncreaseParallelism(rocksdb_options_t* options, int threads) {
   options->max_background_jobs = threads;
+  options->has_max_background_jobs = true;
 }
 
 void OptionsOptimizeForPointLookup(rocksdb_options_t* options,

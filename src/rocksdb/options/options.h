@@ -73,6 +73,11 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;
   std::vector<std::shared_ptr<const rocksdb_eventlistener_t>> listeners;
 
+  // These two settings follow the CPUs unless the program has set them, even to
+  // their defaults.
+  bool has_max_background_jobs = false;
+  bool has_max_subcompactions = false;
+
   std::set<std::string_view> ignored_calls;  // The names are literals.
   // What texts have given to options that only tune and have no setting. It is
   // saved only for a binding that has getters for them.

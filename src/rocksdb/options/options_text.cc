@@ -329,12 +329,19 @@ void AssignOption(const Assignment& assignment, rocksdb_options_t& options) {
     options.log_directory = value;
   } else if (!AssignObject(assignment, options)) {
     AssignSetting("", assignment, kOptionsSettings, options, options);
+    if (name == "max_background_jobs") options.has_max_background_jobs = true;
+    if (name == "max_subcompactions") options.has_max_subcompactions = true;
   }
 }
 
 std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options) {
   std::vector<Assignment> all;
   AddSettings("", options, kOptionsSettings, all);
+  // AddSettings leaves out defaults, but these would then be derived.
+  if (options.has_max_background_jobs && options.max_background_jobs == 2)
+    all.emplace_back("max_background_jobs", "2");
+  if (options.has_max_subcompactions && options.max_subcompactions == 1)
+    all.emplace_back("max_subcompactions", "1");
   AddSettings("table_factory.", options.table, kBlockBasedOptionsSettings, all);
   AddSettings("compaction_options_fifo.", options.fifo,
               kFifoCompactionOptionsSettings, all);

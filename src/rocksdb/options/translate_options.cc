@@ -11,8 +11,11 @@
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/open/directories.h"
+#include "src/rocksdb/options/options_text.h"
 #include "src/rocksdb/resources/memory.h"
 #include "src/rocksdb/timestamps/version_options.h"
+#include "util/os/default_pool.h"
+#include "util/os/processors.h"
 
 namespace lissom::rocksdb_c {
 namespace {
@@ -247,6 +250,27 @@ void TranslateMessages(const rocksdb_options_t& given, DBOptions& options) {
   }
 }
 
+// The jobs follow the CPUs only if the program says nothing about threads, and
+// has no single filter, which need not be thread-safe with RocksDB's default.
+int BackgroundJobsOf(const rocksdb_options_t& given,
+                     std::span<const FamilyRequest> families) {
+  const auto has_filter = [](const FamilyRequest& family) {
+    return family.options->filter.has_value();
+  };
+  if (given.has_max_background_jobs || given.max_background_compactions >= 0 ||
+      given.max_background_flushes >= 0 || HasGivenCompactionThreads() ||
+      std::ranges::any_of(families, has_filter)) {
+    const int64_t jobs = int64_t{given.max_background_compactions} +
+                         std::max(given.max_background_flushes, 1);
+    return static_cast<int>(std::clamp<int64_t>(
+        std::max<int64_t>(jobs, given.max_background_jobs), 1, 256));
+  }
+  const std::string budget = ValueOfVariable(kMemoryVariable);
+  return JobsWithin(
+      budget.empty() ? AffordableBytes() : SizeOf({kMemoryVariable, budget}),
+      DefaultBackgroundJobs(), DefaultBackgroundJobs());
+}
+
 }  // namespace
 
 std::vector<CompressionStep> CompressionStepsOf(
@@ -317,12 +341,11 @@ Options TranslateDatabase(const rocksdb_options_t& given,
   if (given.max_open_files >= 0) {
     options.max_open_files = std::clamp(given.max_open_files, 64, 1 << 30);
   }
-  const int64_t jobs = int64_t{given.max_background_compactions} +
-                       std::max(given.max_background_flushes, 1);
-  options.max_background_jobs = static_cast<int>(std::clamp<int64_t>(
-      std::max<int64_t>(jobs, given.max_background_jobs), 1, 256));
-  options.max_subcompactions =
-      static_cast<int>(std::clamp(given.max_subcompactions, 1u, 64u));
+  options.max_background_jobs = BackgroundJobsOf(given, families);
+  if (given.has_max_subcompactions) {
+    options.max_subcompactions =
+        static_cast<int>(std::clamp(given.max_subcompactions, 1u, 64u));
+  }
   options.file_system = given.files;
   options.rate_limiter = given.rate_limiter;
   TranslateMessages(given, options);

@@ -13,10 +13,14 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "lissom/default_pool.h"
 #include "src/rocksdb/options/call_options.h"
+#include "src/rocksdb/options/options_text.h"
 #include "src/rocksdb/options/translate_options.h"
 #include "tests/src/rocksdb/c_fixture.h"
+#include "tests/support/expect_ok.h"
 #include "tests/support/temporary_directory.h"
+#include "util/os/processors.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::functions_test {
@@ -262,6 +266,43 @@ TEST_F(CFunctions, IgnoredOptionsAreNamedInTheLog) {
                     HasSubstr("Options.ttl: 600\n"),
                     HasSubstr("ignored: options_set_wal_dir\n")));
 }
+
+#ifdef LISSOM_CHECKS  // The test chooses the number of CPUs.
+TEST_F(CFunctions, JobsAndSubcompactionsFollowTheCpusUnlessTheyAreSet) {
+  const auto numbers_of = [](const rocksdb_options_t& given, int cpus) {
+    const rocksdb_c::FamilyRequest families[] = {{"default", &given}};
+    processors_in_tests = cpus;
+    const Options options =
+        rocksdb_c::TranslateDatabase(given, families, nullptr);
+    processors_in_tests = 1;
+    return std::pair(options.max_background_jobs, options.max_subcompactions);
+  };
+  const auto reloaded = [](const rocksdb_options_t& saved) {
+    rocksdb_options_t loaded;
+    for (const auto& assignment : rocksdb_c::AssignmentsOf(saved))
+      rocksdb_c::AssignOption(assignment, loaded);
+    return loaded;
+  };
+  constexpr int kAuto = Options::kAutoSubcompactions;
+  const int jobs = JobsWithin(rocksdb_c::AffordableBytes(), 16, 16);
+  ASSERT_OK(SetDefaultPoolThreads(Executor::Priority::kLow, 0));
+  rocksdb_options_t given;
+  EXPECT_EQ(numbers_of(given, 2), std::pair(2, kAuto));
+  EXPECT_EQ(numbers_of(given, 64), std::pair(jobs, kAuto));
+  EXPECT_EQ(numbers_of(reloaded(given), 64), std::pair(jobs, kAuto));
+  EXPECT_EQ(rocksdb_options_get_max_background_jobs(&given), 2);
+  EXPECT_EQ(rocksdb_options_get_max_subcompactions(&given), 1u);
+
+  ASSERT_OK(SetDefaultPoolThreads(Executor::Priority::kLow, 1));
+  EXPECT_EQ(numbers_of(given, 64).first, 2);
+  ASSERT_OK(SetDefaultPoolThreads(Executor::Priority::kLow, 0));
+
+  rocksdb_options_set_max_background_jobs(&given, 2);
+  rocksdb_options_set_max_subcompactions(&given, 1);
+  EXPECT_EQ(numbers_of(given, 64), std::pair(2, 1));
+  EXPECT_EQ(numbers_of(reloaded(given), 64), std::pair(2, 1));
+}
+#endif  // LISSOM_CHECKS
 
 TEST_F(CFunctions, LowPriAndWalBytesPerSyncReachTheEngine) {
   rocksdb_options_set_wal_bytes_per_sync(options_, 30000);
