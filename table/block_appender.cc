@@ -18,13 +18,6 @@ BlockHandle BlockAppender::Add(std::string_view raw, Codec codec,
   return handle;
 }
 
-void BlockAppender::AddPieces(Codec codec,
-                              std::span<const std::string_view> pieces) {
-  const size_t start = out_.size();
-  for (const std::string_view piece : pieces) out_ += piece;
-  SealBlock(id_, written_ + start, codec, start, &out_);
-}
-
 absl::Status BlockAppender::WriteDirectly(const BlockHandle& handle,
                                           Codec codec,
                                           std::span<std::string_view> pieces) {

@@ -34,8 +34,6 @@ class BlockAppender {
   // `compressed` is stored instead.
   BlockHandle Add(std::string_view raw, Codec codec = Codec::kNone,
                   std::string_view compressed = {});
-  // The same for a block whose stored bytes are in pieces.
-  void AddPieces(Codec codec, std::span<const std::string_view> pieces);
   absl::Status WriteIfFull() {
     return out_.size() >= kWriteSize ? WriteOut() : absl::OkStatus();
   }

@@ -111,18 +111,6 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
   return for_zstd_ != nullptr ? Codec::kZstdDictionary : Codec::kZstd;
 }
 
-bool BlockCompressor::LeavesAsItIs(std::string_view value) {
-  constexpr uint64_t kShortRun = 4;
-  if (!compression_.enabled()) return true;
-  if (!compression_.automatic() || uncompressed_in_a_row_ < kShortRun ||
-      (IsTurnToTry(uncompressed_in_a_row_, kLongUncompressedRun) &&
-       WithZstd(value, &other_) != Codec::kNone)) {
-    return false;
-  }
-  ++uncompressed_in_a_row_;
-  return true;
-}
-
 Codec BlockCompressor::Compress(std::string_view draft, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
   const bool tries =

@@ -47,9 +47,6 @@ class BlockCompressor {
   // Returns how a draft (packed_block.h) should be stored. Unless that is
   // kNone, *out has the stored bytes.
   Codec Compress(std::string_view draft, std::string* out);
-  // True: the block of this one value should be stored as it is, without a call
-  // of Compress.
-  bool LeavesAsItIs(std::string_view value);
   // Returns the data block of a draft, which is valid until the next call of
   // any function. nullopt: a copied value does not decompress.
   std::optional<std::string_view> RawOf(std::string_view draft);

@@ -162,9 +162,7 @@ absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
   std::array<std::string_view, 4> pieces = {front_, key.user_key, value};
   PageBuffer shrunk;
   Codec codec = Codec::kNone;
-  if (options_.compression.enabled() &&
-      key.user_key.size() + value.size() >= kLargeEntryBytes &&
-      SeemsWorthCompressing(value) &&
+  if (options_.compression.enabled() && SeemsWorthCompressing(value) &&
       Compress(options_.compression.level(), std::span(pieces).first(3),
                MaxShrunkSize(raw_size, compressor_.least_saving()), &shrunk) &&
       raw_size <= MaxRawSize(shrunk.size())) {
@@ -176,13 +174,7 @@ absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
       .stored_size = static_cast<uint32_t>(
           codec == Codec::kNone ? raw_size : shrunk.size()),
       .raw_size = static_cast<uint32_t>(raw_size)};
-  // Copying so few bytes takes less time than a write of their own.
-  if (raw_size < 4 * kUncopiedBlockBytes) {
-    file_.AddPieces(codec, pieces);
-    LISSOM_RETURN_IF_ERROR(file_.WriteIfFull());
-  } else {
-    LISSOM_RETURN_IF_ERROR(file_.WriteDirectly(handle, codec, pieces));
-  }
+  LISSOM_RETURN_IF_ERROR(file_.WriteDirectly(handle, codec, pieces));
   return handle;
 }
 

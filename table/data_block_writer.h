@@ -52,14 +52,8 @@ class DataBlockWriter {
   // Places all blocks that wait. Requires: no key was added since the last Add.
   absl::Status PlaceAll();
 
-  // Would a block with only this value go to the file as it is, and nowhere
-  // else? Then WriteSingleEntry must get it.
-  bool LeavesAsItIs(std::string_view value) {
-    return hold_up_to_ == 0 && !fills_cache() &&
-           compressor_.LeavesAsItIs(value);
-  }
-  // Writes an entry as a block of its own, which the caller must add to the
-  // partitions. `hash` is its KeyHash. Requires: no block waits.
+  // Writes a large entry as a block of its own, which the caller must add to
+  // the partitions. `hash` is its KeyHash. Requires: no block waits.
   absl::StatusOr<BlockHandle> WriteSingleEntry(const InternalKeyView& key,
                                                uint64_t hash,
                                                std::string_view value);

@@ -86,7 +86,6 @@ class TableBuilderImpl final : public TableBuilder {
   void NoteKey(std::string_view user_key, size_t shared, bool is_new);
   absl::Status BeginEntry(const InternalKeyView& key, size_t value_size,
                           const KeyStep& step);
-  bool SkipsBuffers(std::string_view value);
   std::string_view last_key() const {
     return block_.empty() ? last_key_ : block_.last_key();
   }
@@ -198,10 +197,8 @@ absl::Status TableBuilderImpl::Add(const InternalKeyView& key,
       return Fail(std::move(status));
     }
   }
-  const bool large =
-      bytes >= kUncopiedBlockBytes &&
-      (bytes >= std::max(kLargeEntryBytes, block_size_) || SkipsBuffers(value));
-  if (large) return AddLarge(key, value, step.shared, step.is_new);
+  if (bytes >= kLargeEntryBytes && bytes >= block_size_)
+    return AddLarge(key, value, step.shared, step.is_new);
   LISSOM_RETURN_IF_ERROR(BeginEntry(key, value.size(), step));
   block_.Add(key, last_hash_, value, step.shared);
   Count(key, value);
@@ -225,12 +222,6 @@ absl::Status TableBuilderImpl::AddCompressed(const InternalKeyView& key,
   Count(key, time);
   properties_.raw_value_bytes += value.size;
   return absl::OkStatus();
-}
-
-// Should a value that is not large skip the buffers for blocks, too?
-[[gnu::noinline]] bool TableBuilderImpl::SkipsBuffers(std::string_view value) {
-  return value.size() >= std::max(kUncopiedBlockBytes, block_size_) &&
-         data_.LeavesAsItIs(value);
 }
 
 // Gives the entry a block of its own, behind all that wait.

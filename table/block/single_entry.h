@@ -19,7 +19,7 @@ namespace lissom {
 // has at least this many bytes.
 inline constexpr size_t kLargeEntryBytes = size_t{256} << 10;
 
-// From this size on, jobs avoid copies of a block that is not compressed.
+// From this size on, compactions read an uncompressed block without a copy.
 inline constexpr size_t kUncopiedBlockBytes = size_t{16} << 10;
 
 // Appends the beginning of the block of this entry, up to the key. If the user
