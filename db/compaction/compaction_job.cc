@@ -308,8 +308,10 @@ class Merge {
       may_hold = [&deeper](std::string_view key) {
         return deeper.MayHold(key);
       };
-      ranges.may_lie_deeper = [deeper](const KeyRange& keys) {
-        return deeper.MayMeet(keys);
+      ranges.may_lie_deeper = [this](const KeyRange& keys) {
+        return plan_.version->OverlapsBelow(
+            plan_.output_level + 1,
+            {.begin = keys.begin, .end = keys.end, .end_exclusive = true});
       };
     }
     state.kept_ranges = NewInputRangeDeletes(plan_, ranges);

@@ -29,10 +29,4 @@ bool DeeperLevels::MayHold(std::string_view user_key) {
   return false;
 }
 
-bool DeeperLevels::MayMeet(const KeyRange& keys) const {
-  return version_->OverlapsBelow(
-      level_ + 1,
-      {.begin = keys.begin, .end = keys.end, .end_exclusive = true});
-}
-
 }  // namespace lissom

@@ -22,8 +22,6 @@ class DeeperLevels {
 
   // Requires: `user_key` is not before the key of the last call.
   bool MayHold(std::string_view user_key);
-  // Does any table have keys in this range? Cost: a search in each level.
-  bool MayMeet(const KeyRange& keys) const;
 
  private:
   const std::shared_ptr<const Version> version_;

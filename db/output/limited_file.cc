@@ -1,6 +1,5 @@
 #include "db/output/limited_file.h"
 
-#include <algorithm>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -23,34 +22,27 @@ class LimitedFile final : public ForwardingWritableFile {
                       const IoContext& context) override {
     uint64_t left = 0;
     for (const std::string_view piece : pieces) left += piece.size();
-    std::vector<std::string_view> rest(pieces.begin(), pieces.end());
-    while (left > 0) {
-      LISSOM_ASSIGN_OR_RETURN(const uint64_t now, may_append_(left));
-      LISSOM_DCHECK(now > 0 && now <= left);
-      const std::vector<std::string_view> part = Take(now, rest);
-      LISSOM_RETURN_IF_ERROR(ForwardingWritableFile::Append(part, context));
-      left -= now;
+    uint64_t allowed = 0;  // What is still missing from `part`.
+    std::vector<std::string_view> part;
+    for (std::string_view piece : pieces) {
+      while (!piece.empty()) {
+        if (allowed == 0) {
+          LISSOM_ASSIGN_OR_RETURN(allowed, may_append_(left));
+          LISSOM_DCHECK(allowed > 0 && allowed <= left);
+          left -= allowed;
+        }
+        part.push_back(piece.substr(0, allowed));
+        piece.remove_prefix(part.back().size());
+        allowed -= part.back().size();
+        if (allowed > 0) continue;
+        LISSOM_RETURN_IF_ERROR(ForwardingWritableFile::Append(part, context));
+        part.clear();
+      }
     }
     return absl::OkStatus();
   }
 
  private:
-  // Removes the first `bytes` from `rest` and returns them.
-  static std::vector<std::string_view> Take(
-      uint64_t bytes, std::vector<std::string_view>& rest) {
-    std::vector<std::string_view> taken;
-    size_t whole = 0;
-    for (; bytes > 0; ++whole) {
-      std::string_view& piece = rest[whole];
-      taken.push_back(piece.substr(0, bytes));
-      bytes -= taken.back().size();
-      piece.remove_prefix(taken.back().size());
-      if (!piece.empty()) break;
-    }
-    rest.erase(rest.begin(), rest.begin() + static_cast<ptrdiff_t>(whole));
-    return taken;
-  }
-
   const MayAppend may_append_;
 };
 
