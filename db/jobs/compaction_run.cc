@@ -211,8 +211,8 @@ class CompactionManager::Run {
   int AutomaticParts(size_t fit_into_memory) const {
     const int jobs =
         std::min(deps_.options.max_background_jobs, DefaultBackgroundJobs());
-    if (jobs <= 2 || plan_->start_level > 0 || plan_->has_little_space ||
-        deps_.options.rate_limiter != nullptr) {
+    if (jobs <= 2 || plan_->start_level > 0 || plan_->moves() ||
+        plan_->has_little_space || deps_.options.rate_limiter != nullptr) {
       return 1;
     }
     const size_t most =
