@@ -81,16 +81,12 @@ bool IsCheapToRead(const LargeValues& values, const Version& version) {
   return values.bytes >= values.count * kLargeRead || adopted < memory / 2;
 }
 
-// With random keys each table lists many files. These lists cannot be evicted.
-bool ListsTakeTooMuch(const Version& version, const BlockCache& cache) {
+// With random keys each table lists many files. These lists then make up most
+// of the metadata of the database's tables, which cannot be evicted.
+bool ListsTakeTooMuch(const TableSource& source) {
   constexpr size_t kAlwaysAllowed = size_t{4} << 20;
-  size_t uses = 0;
-  for (int n = 0; n < Version::kLevels; ++n) {
-    for (const auto& table : version.level(n))
-      uses += table->meta().blob_files.size();
-  }
-  return uses * sizeof(BlobUse) >
-         std::max(cache.capacity() / 4, kAlwaysAllowed);
+  return source.open_tables->metadata_bytes() >
+         std::max(source.cache->capacity() / 4, kAlwaysAllowed);
 }
 
 }  // namespace
@@ -119,7 +115,7 @@ ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
       Compresses(values.sample, input.options)) {
     return ValuePlace::kTable;
   }
-  if (ListsTakeTooMuch(*input.version, *deps.source.cache)) {
+  if (ListsTakeTooMuch(deps.source)) {
     deps.source.separation->Stop();
     return ValuePlace::kTable;
   }

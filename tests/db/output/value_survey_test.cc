@@ -8,7 +8,6 @@
 #include <cstdint>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "gtest/gtest.h"
@@ -26,20 +25,11 @@ constexpr size_t kMiB = size_t{1} << 20;
 
 class ValueSurvey : public ::testing::Test {
  protected:
-  // Gives the family two tables, whose lists have so many entries together.
-  void SetListedFiles(size_t count) {
-    TableMetadata upper = testing::ParseTable("2[a-z]");
-    TableMetadata lower = testing::ParseTable("1[a-z]");
-    for (size_t i = 0; i < count; ++i) {
-      (i % 2 == 0 ? upper : lower)
-          .blob_files.push_back(
-              {.file = {.number = 10 + i / 2, .kind = BlobKind::kAutomatic},
-               .bytes = 1});
-    }
-    std::array<Version::Level, Version::kLevels> levels;
-    levels.front() = {world_.Open(upper)};
-    levels.back() = {world_.Open(lower)};
-    version_ = std::make_shared<const Version>(world_.order(), levels);
+  // Returns a table of any family, whose list of blob files has this size.
+  auto TableWithList(size_t bytes) {
+    TableMetadata table = testing::ParseTable("1[a-z]");
+    table.blob_files.resize(bytes / sizeof(BlobUse));
+    return world_.Open(table);
   }
 
   // Gives the family two blob files of this kind, with so many bytes together.
@@ -80,7 +70,8 @@ class ValueSurvey : public ::testing::Test {
   TableWorld world_;
   Random random_{1};
   ColumnFamilyOptions options_;
-  std::shared_ptr<const Version> version_;
+  std::shared_ptr<const Version> version_ = std::make_shared<const Version>(
+      world_.order(), std::array<Version::Level, Version::kLevels>());
 };
 
 TEST_F(ValueSurvey, ListsOfBlobFilesMayTake25PercentOfTheCacheOr4MiB) {
@@ -89,18 +80,18 @@ TEST_F(ValueSurvey, ListsOfBlobFilesMayTake25PercentOfTheCacheOr4MiB) {
     SCOPED_TRACE(cache_bytes);
     world_.source().cache->SetCapacity(cache_bytes);
     world_.source().separation->Restart();
-    SetListedFiles(list_bytes / sizeof(BlobUse));
+    const auto large = TableWithList(list_bytes - (16 << 10));
     EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
-    SetListedFiles(list_bytes / sizeof(BlobUse) + 1);
+    const auto small = TableWithList(16 << 10);
     EXPECT_EQ(PlaceOfValues(), ValuePlace::kTable);
   }
 }
 
 TEST_F(ValueSurvey, ListsThatWereTooLongStopSeparationUntilItIsRestarted) {
-  SetListedFiles(4 * kMiB / sizeof(BlobUse) + 1);
+  auto table = TableWithList(5 * kMiB);
   ASSERT_EQ(PlaceOfValues(), ValuePlace::kTable);
   EXPECT_FALSE(Separates(options_, world_.source()));  // Compactions ask this.
-  SetListedFiles(2);
+  table = nullptr;
   EXPECT_EQ(PlaceOfValues(), ValuePlace::kTable);
   world_.source().separation->Restart();
   EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
