@@ -160,20 +160,21 @@ uint64_t CompactionPlan::input_entries() const {
 
 uint64_t CompactionPlan::moved_blob_bytes() const {
   if (is_only_an_edit()) return 0;
-  uint64_t operands = 0;
-  for (const auto& table : inputs) operands += table->meta().merge_operands;
+  const Version::Level all = tables();
+  const uint64_t operands = SumOf(all, &TableMetadata::merge_operands);
   uint64_t bytes = 0;
-  for (const auto& table : tables()) {
+  for (const auto& table : all) {
     const TableMetadata& meta = table->meta();
-    // The result of a merge onto such a value goes into the table.
-    if (operands > 0 && meta.blob_bytes > 0 &&
-        meta.blob_files.back().file.is_automatic()) {
-      bytes += meta.blob_bytes;
-      continue;
+    uint64_t moved = limits_blob_files
+                         ? meta.blob_bytes
+                         : BlobBytesIn(meta.blob_files, emptied_blob_files);
+    // The result of a merge onto such a value goes into the table. Each operand
+    // may meet one value of each table.
+    if (meta.blob_bytes > 0 && meta.blob_files.back().file.is_automatic()) {
+      moved += (meta.blob_bytes / std::max<uint64_t>(meta.entries, 1) + 1) *
+               std::min(operands, meta.entries);
     }
-    bytes += limits_blob_files
-                 ? meta.blob_bytes
-                 : BlobBytesIn(meta.blob_files, emptied_blob_files);
+    bytes += std::min(moved, meta.blob_bytes);
   }
   return bytes;
 }

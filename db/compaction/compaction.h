@@ -147,7 +147,8 @@ struct CompactionPlan {
   // Of inputs and overlapping. For a trim: about what it takes off its input.
   uint64_t input_bytes() const;
   uint64_t input_entries() const;     // Of inputs and overlapping.
-  uint64_t moved_blob_bytes() const;  // An upper limit.
+  // An upper limit, except that merges are assumed to meet average values.
+  uint64_t moved_blob_bytes() const;
   // The earliest first_expiry and the latest last_expiry of the tables that the
   // plan merges or finds expired. 0: they have no puts with expiry.
   std::pair<ExpiryTime, ExpiryTime> expiries() const;

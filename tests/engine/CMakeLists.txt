@@ -1,7 +1,6 @@
 # Tests of whole databases, through the public API.
 lissom_test(adaptive_compaction_test DEPS lissom::db TIMEOUT 900)
 lissom_test(allocation_test DEPS lissom::db ALONE THREADS)
-lissom_test(automatic_blob_budget_test DEPS lissom::compaction lissom::test_support)
 lissom_test(automatic_blob_compaction_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_crash_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_fault_test DEPS lissom::db TIMEOUT 900 COMPUTES)

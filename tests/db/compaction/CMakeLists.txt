@@ -10,6 +10,7 @@ lissom_test(fit_plan_test DEPS lissom::compaction lissom::test_support COMPUTES)
 lissom_test(front_deletes_test DEPS lissom::compaction lissom::test_support)
 lissom_test(hidden_tables_test DEPS lissom::compaction lissom::test_support)
 lissom_test(level_targets_test DEPS lissom::compaction lissom::test_support)
+lissom_test(merge_budget_test DEPS lissom::compaction lissom::test_support)
 lissom_test(rules_test DEPS lissom::compaction lissom::test_support COMPUTES)
 target_compile_definitions(db_compaction_rules_test PRIVATE
   LISSOM_SOURCE_DIR="${PROJECT_SOURCE_DIR}")

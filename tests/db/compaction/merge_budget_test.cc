@@ -11,7 +11,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/shape.h"
 
-namespace lissom::automatic_blob_budget_test {
+namespace lissom::merge_budget_test {
 namespace {
 
 constexpr uint64_t kTableBytes = uint64_t{2} << 20;  // Of both tables.
@@ -20,8 +20,9 @@ constexpr uint64_t kBlobFile = 3;
 
 // Returns a plan that merges the table `upper` into a table whose values are in
 // a blob file of this kind.
-CompactionPlan PlanOnto(BlobKind kind, std::string_view upper) {
-  TableMetadata lower = testing::ParseTable("1[a-z]:1M");
+CompactionPlan PlanOnto(BlobKind kind, std::string_view upper,
+                        std::string_view ten_values = "1[a-z]:1M") {
+  TableMetadata lower = testing::ParseTable(ten_values);
   lower.blob_files = {
       {.file = {.number = kBlobFile, .size = 2 * kValueBytes, .kind = kind},
        .bytes = kValueBytes}};
@@ -54,6 +55,14 @@ TEST(AutomaticBlobBudget, MergeOperandsNeedSpaceForTheValuesBelowThem) {
   }
 }
 
+TEST(AutomaticBlobBudget, OneOperandInAnyTableNeedsSpaceForOneValue) {
+  constexpr uint64_t kNeeded = kTableBytes + kValueBytes / 10 + 1;
+  EXPECT_EQ(BytesNeeded(PlanOnto(BlobKind::kAdopted, "2[a-z]:1M+1")), kNeeded);
+  EXPECT_EQ(
+      BytesNeeded(PlanOnto(BlobKind::kAdopted, "2[a-z]:1M", "1[a-z]:1M+1")),
+      kNeeded);
+}
+
 TEST(AutomaticBlobBudget, WithoutMergeOperandsOnlyTheTablesNeedSpace) {
   for (const BlobKind kind : {BlobKind::kAutomatic, BlobKind::kAdopted}) {
     EXPECT_EQ(BudgetWith(PlanOnto(kind, "2[a-z]:1M"), kValueBytes),
@@ -62,4 +71,4 @@ TEST(AutomaticBlobBudget, WithoutMergeOperandsOnlyTheTablesNeedSpace) {
 }
 
 }  // namespace
-}  // namespace lissom::automatic_blob_budget_test
+}  // namespace lissom::merge_budget_test
