@@ -117,10 +117,10 @@ struct RangeCompaction {
     }
     Separation& separation = *keyspace_.source().separation;
     if (!files.empty()) separation.Stop();
-    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles(files, /*everywhere=*/true,
-                                          min_size == Options::kAutoBlobSize));
+    absl::Status status = EmptyBlobFiles(files, /*everywhere=*/true,
+                                         min_size == Options::kAutoBlobSize);
     if (!begin_.has_value() && !end_.has_value()) separation.Restart();
-    return absl::OkStatus();
+    return status;
   }
 
   // The result is in ascending order.

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -48,6 +49,21 @@ TEST_F(AutomaticBlobTest, AWalWhoseSyncHasFailedIsNotAdopted) {
       memory_->CrashImageNow(CrashPolicy::SyncedOnly());
   Reopen();
   ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, SeparationContinuesAfterACompactRangeHasFailed) {
+  Create();
+  Put(0);
+  ASSERT_EQ(Flush(), kAdopted);
+  const std::string path = "/db/" + *BlobFilesOf(*db_).begin();
+  std::string bytes = memory_->GetBytes(path).value();
+  bytes[bytes.size() / 2] ^= 1;
+  ASSERT_OK(memory_->SetBytes(path, bytes));
+  Reopen();
+  ASSERT_EQ(db_->CompactRange({}, std::nullopt, std::nullopt).code(),
+            absl::StatusCode::kDataLoss);
+  Put(kKeys);
+  EXPECT_EQ(Flush(), kAdopted);
 }
 
 TEST_F(AutomaticBlobTest, AFlushSucceedsIfTheDiskBecomesFullDuringIt) {
