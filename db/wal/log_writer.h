@@ -12,6 +12,8 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -30,13 +32,12 @@ class LogWriter {
   static absl::StatusOr<std::unique_ptr<LogWriter>> Create(
       FileSystem& file_system, const std::string& path, const LogHeader& header,
       uint64_t expected_size);
-  ~LogWriter();
 
   // Sets `expected_size`, but reserves nothing before the next Write.
-  void ExpectSize(uint64_t bytes);
+  void ExpectSize(uint64_t bytes) { expected_size_ = bytes; }
 
   // Lets the file store later records through a mapping (Options::map_wal).
-  void AllowMapping();
+  void AllowMapping() { file_->AllowMapping(); }
   // Starts the write-back of the file whenever it has grown by `bytes`. 0:
   // never.
   void WriteBackEvery(uint64_t bytes);
@@ -62,26 +63,90 @@ class LogWriter {
   // meanwhile. Therefore a failure does not affect later calls: the caller must
   // abandon the log.
   absl::Status SyncUpTo(uint64_t size);
-  bool MayAppendDuringSync() const;
+  bool MayAppendDuringSync() const { return file_->MayAppendDuringSync(); }
 
   // Removes the reserved space after the records, makes all durable, closes the
   // file, and frees the buffer. If all records are durable already, other
   // threads may ask for the header and the sizes meanwhile.
   absl::Status Close();
-  bool closed() const;  // Has Close succeeded?
+  bool closed() const { return file_ == nullptr; }  // Has Close succeeded?
 
-  uint64_t size() const;  // Bytes written: the offset of the next record.
-  uint64_t collected_size() const;  // The same with the collected records.
-  uint64_t synced_size() const;     // Bytes known to be durable.
+  // Bytes written: the offset of the next record. Then the same with the
+  // collected records.
+  uint64_t size() const { return size_; }
+  uint64_t collected_size() const {
+    return size_ + buffered_ + borrowed_bytes_;
+  }
+  uint64_t synced_size() const { return synced_size_; }  // Known to be durable.
   // A hash of all records written, in their order. LogReader::chain_hash must
   // be the same after the last record.
-  uint64_t chain_hash() const;
-  const LogHeader& header() const;
+  uint64_t chain_hash() const { return written_chain_; }
+  const LogHeader& header() const { return header_; }
 
  private:
-  struct Rep;
-  explicit LogWriter(std::unique_ptr<Rep> rep);
-  std::unique_ptr<Rep> rep_;
+  // A payload that was not copied. In the file it follows the first `position`
+  // bytes of buffer_.
+  struct Borrowed {
+    size_t position;
+    std::string_view payload;
+  };
+
+  LogWriter(const LogHeader& header, std::unique_ptr<WritableFile> file);
+  bool HasRoomFor(size_t copied) const;
+  bool IsDue(const SyncMark& mark) const;
+  char* EncodeHead(char* head, char* to, uint64_t ordinal,
+                   uint64_t payload_bytes) const;
+  void SetChecksum(char* head, uint64_t checksum);
+  absl::Status WriteHeader();
+  // Add itself collects the usual record, which is small and has only a
+  // payload. This function collects all others.
+  void CollectAny(const LogRecord& record, const SyncMark& mark);
+  void AllocateFor(uint64_t end);
+  void GrowBuffer(size_t more);
+  char* EncodeMark(char* to, const SyncMark& mark, uint64_t offset);
+  char* EncodeSkipped(char* to, const LogRecord& record) const;
+  // Collects a payload without copying it: `a` and `b`, which may be empty,
+  // follow `own`, the end of the buffer. Returns the checksum of all three.
+  uint64_t Borrow(std::string_view own, std::string_view a, std::string_view b,
+                  uint64_t offset);
+  absl::Status AppendPieces();
+  bool Repeat(const absl::Status& failure);
+  absl::Status CloseFile();
+
+  const LogHeader header_;
+  const uint32_t tag_word_ = LogTagWord(header_.id);
+  const IoContext context_ = LogIoContext(header_.kind);
+  std::unique_ptr<WritableFile> file_;
+  WritableFile* direct_ = file_.get();  // See RetryingFile.
+
+  absl::Status status_;  // The first error; every later call returns it.
+  uint64_t size_ = 0;
+  uint64_t synced_size_ = 0;
+  uint64_t chain_ = 0;  // Of the written and the collected records.
+  uint64_t written_chain_ = 0;
+
+  // The size of the file with the reserved space. Appends beyond it make the
+  // file longer.
+  uint64_t allocated_ = 0;
+  uint64_t expected_size_ = 0;  // 0: no space is reserved.
+  bool has_reserved_ = false;   // Or has tried to.
+  uint64_t write_back_bytes_ = 0;
+  uint64_t next_write_back_ = UINT64_MAX;  // The size at which it is due.
+
+  // The collected records. The buffer and the vectors keep their capacity.
+  std::unique_ptr<char[]> buffer_;
+  size_t capacity_ = 0;
+  size_t buffered_ = 0;
+  std::vector<Borrowed> borrowed_;
+  uint64_t borrowed_bytes_ = 0;
+  std::vector<std::string_view> pieces_;
+
+  SyncMark last_mark_;
+  uint64_t last_mark_offset_ = 0;
+
+  // The last run of sequences that NoteKeyless got. The end is not in it.
+  SequenceNumber keyless_begin_ = 0;
+  SequenceNumber keyless_end_ = 0;
 };
 
 }  // namespace lissom
