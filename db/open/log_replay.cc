@@ -68,11 +68,6 @@ class Replay {
     return WalFileName(input_.directory, number);
   }
 
-  absl::StatusOr<std::unique_ptr<LogReader>> OpenLog(uint64_t number) const {
-    return LogReader::Open(input_.file_system, PathOf(number), LogKind::kWal,
-                           number);
-  }
-
   absl::Status CheckPresence() const {
     for (const auto& log : input_.manifest.logs) {
       if (!std::ranges::binary_search(input_.present, log.number)) {
@@ -86,7 +81,8 @@ class Replay {
 
   absl::Status VisitLog(uint64_t number) {
     const auto* const registered = FindLog(input_.manifest.logs, number);
-    absl::StatusOr<std::unique_ptr<LogReader>> reader = OpenLog(number);
+    absl::StatusOr<std::unique_ptr<LogReader>> reader = LogReader::Open(
+        input_.file_system, PathOf(number), LogKind::kWal, number);
     if (!reader.ok()) {
       // A log is registered before a write in it is acknowledged. So a log that
       // is not registered and has no valid header was left by a crash during
@@ -103,15 +99,19 @@ class Replay {
       return CorruptionError(PathOf(number), 0,
                              "this is a different WAL file with the same name");
     }
-    if (registered == nullptr) {
+    LogRecord first;
+    LISSOM_ASSIGN_OR_RETURN(const bool has_record, (*reader)->Peek(&first));
+    std::optional<SequenceNumber> begin;
+    if (has_record) {
+      LISSOM_ASSIGN_OR_RETURN(begin, BeginOf(number, first));
+    } else if (registered == nullptr) {
       // An unregistered log without records need not continue the chain either.
       // A failed Resume may have left it. Its header then counts the sequences
       // of the writes that had failed before.
-      LISSOM_ASSIGN_OR_RETURN(const bool empty, IsEmpty(number));
-      if (empty) return CheckMayBeUnregistered(number);
+      LISSOM_ASSIGN_OR_RETURN(const bool more, (*reader)->Next(&first));
+      if (!more && !(*reader)->end().has_invalid_bytes())
+        return CheckMayBeUnregistered(number);
     }
-    LISSOM_ASSIGN_OR_RETURN(const std::optional<SequenceNumber> begin,
-                            BeginOf(header));
     if (begin.has_value() && *begin < result_.last_applied) {
       return CorruptionError(PathOf(number), 0,
                              "the WAL file does not continue the previous one");
@@ -146,34 +146,19 @@ class Replay {
         manifest.manifest_bytes, "all edits but the first are missing");
   }
 
-  // Does the log have no record, only a header and perhaps zeros?
-  absl::StatusOr<bool> IsEmpty(uint64_t number) const {
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
-                            OpenLog(number));
-    LogRecord record;
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
-    return !more && (reader->end().kind == LogReader::End::Kind::kClean ||
-                     reader->end().kind == LogReader::End::Kind::kZeros);
-  }
-
-  // Returns the last sequence before the log, which its first record says;
-  // nullopt if it has no record. The header does not say it: it was written
-  // earlier, and has the last sequence of that time. If the oldest WAL was
-  // reused, the replay goes back to where that WAL begins.
-  absl::StatusOr<std::optional<SequenceNumber>> BeginOf(
-      const LogHeader& header) {
-    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
-                            OpenLog(header.number));
-    LogRecord record;
-    LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
-    if (!more) return std::nullopt;
+  // Returns the last sequence before the log, which its first record says. The
+  // header does not say it: it was written earlier, and has the last sequence
+  // of that time. If the oldest WAL was reused, the replay goes back to where
+  // that WAL begins.
+  absl::StatusOr<SequenceNumber> BeginOf(uint64_t number,
+                                         const LogRecord& record) {
     if (record.skipped >= record.ordinal) {
       return CorruptionError(
-          PathOf(header.number), 0,
+          PathOf(number), 0,
           "a record skips more sequence numbers than precede it");
     }
     const SequenceNumber begin = record.ordinal - record.skipped - 1;
-    if (header.number == input_.manifest.min_log_number &&
+    if (number == input_.manifest.min_log_number &&
         record.Skips(result_.last_applied)) {
       result_.last_applied = begin;
     }
@@ -217,8 +202,7 @@ class Replay {
     LISSOM_RETURN_IF_ERROR(CheckCleanStop(reader, number));
     last_end_ = Break{.at = {number, end.offset}, .kind = end.kind};
     ends_[number] = end.offset;
-    if (end.kind == LogReader::End::Kind::kIncomplete ||
-        end.kind == LogReader::End::Kind::kBad) {
+    if (end.has_invalid_bytes()) {
       break_ = last_end_;
       LISSOM_ASSIGN_OR_RETURN(break_->may_be_torn, reader.MayBeTorn());
       // If a valid record follows the bad bytes in the same log, the bad bytes

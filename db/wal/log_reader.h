@@ -92,6 +92,7 @@ class LogReader {
     };
     Kind kind = Kind::kClean;
     uint64_t offset = 0;  // Where the last valid record ends.
+    bool has_invalid_bytes() const { return kind >= Kind::kIncomplete; }
   };
   const End& end() const;
 
