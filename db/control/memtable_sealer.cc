@@ -116,12 +116,10 @@ absl::Status MemtableSealer::RequestLogFor(const Family* only,
   MutexLock lock(deps_.mu);
   job_failure_ = absl::OkStatus();
   if (IsCreatingLog() || deps_.logs.has_next()) return absl::OkStatus();
-  if (deps_.flushes.queue().empty()) {
-    deps_.logs.NeedNext(deps_.writes.last_sequence());
-  } else {
-    // The seal may wait for a flush, which frees space, memory and descriptors.
-    deps_.logs.WantNext(deps_.writes.last_sequence());
-  }
+  // Otherwise the seal may wait for a flush, which frees space, memory and
+  // descriptors.
+  const bool is_needed = deps_.flushes.queue().empty();
+  deps_.logs.WantNext(deps_.writes.last_sequence(), is_needed);
   return absl::OkStatus();
 }
 
@@ -137,7 +135,8 @@ bool MemtableSealer::RequestNextLog() {
   MutexLock lock(deps_.mu);
   if (deps_.logs.has_next()) return true;
   if (IsCreatingLog()) return false;  // It must not create a second.
-  deps_.logs.NeedNext(deps_.flushes.queue().newest_log().after);
+  deps_.logs.WantNext(deps_.flushes.queue().newest_log().after,
+                      /*is_needed=*/true);
   PokeLogJob();
   return false;
 }

@@ -127,25 +127,23 @@ void FileRemover::NoteUnremoved(const std::string& path) {
 bool FileRemover::RetryRemovals() {
   MutexLock retrying(retry_mu_);
   bool any = false;
-  while (std::optional<Unremoved> file = TakeUnremoved()) {
-    const absl::Status status = TryRemove(file->path, IoContext::Kind::kOther);
-    MutexLock lock(mu_);
+  MutexLock lock(mu_);
+  while (!unremoved_.empty()) {
+    Unremoved file = std::move(unremoved_.front());
+    unremoved_.pop_front();
+    absl::Status status;
+    {
+      const MutexUnlock unlock(mu_);
+      status = TryRemove(file.path, IoContext::Kind::kOther);
+    }
     if (!status.ok() && !IsMissingFile(status)) {
-      unremoved_.push_back(*std::move(file));
+      unremoved_.push_back(std::move(file));
       break;
     }
-    unremoved_bytes_ -= file->bytes;
+    unremoved_bytes_ -= file.bytes;
     any = true;
   }
   return any;
-}
-
-std::optional<FileRemover::Unremoved> FileRemover::TakeUnremoved() {
-  MutexLock lock(mu_);
-  if (unremoved_.empty()) return std::nullopt;
-  Unremoved file = std::move(unremoved_.front());
-  unremoved_.pop_front();
-  return file;
 }
 
 uint64_t FileRemover::unremoved_bytes() const {

@@ -23,7 +23,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -90,7 +89,6 @@ class FileRemover {
   void RemoveLogs();
   bool TrimKeptLogs(uint64_t space);
   bool RetryRemovals();
-  std::optional<Unremoved> TakeUnremoved();
 
   const FileRemoverDeps deps_;
   // Held while files are removed that could not be removed before. So when

@@ -61,16 +61,10 @@ void LogSet::Discard(uint64_t number) {
   files_.erase(number);
 }
 
-void LogSet::WantNext(SequenceNumber base) {
+void LogSet::WantNext(SequenceNumber base, bool is_needed) {
   MutexLock lock(mu_);
   next_base_ = base;
-  next_is_needed_ = false;
-}
-
-void LogSet::NeedNext(SequenceNumber base) {
-  MutexLock lock(mu_);
-  next_base_ = base;
-  next_is_needed_ = true;
+  next_is_needed_ = is_needed;
 }
 
 void LogSet::CancelNext() {

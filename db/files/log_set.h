@@ -9,7 +9,7 @@
 //   WantNext --> CreateNext (background job) --> TakeNext (writer)
 //
 // If a writer needs the log before the job has begun, it calls CancelNext and
-// creates the log itself. One that must not wait for syncs calls NeedNext.
+// creates the log itself. One that must not wait for syncs sets is_needed.
 //
 // When CreateNext runs, nobody knows yet at which sequence the log will begin.
 // So the log's first record says that.
@@ -72,12 +72,10 @@ class LogSet {
   void Discard(uint64_t number);
 
   // Asks CreateNext to create the next log. `base`: the last sequence before
-  // the current log.
-  void WantNext(SequenceNumber base);
-  // The same for a writer that will not create the log itself. CreateNext then
-  // returns every failure.
-  void NeedNext(SequenceNumber base);
-  // Withdraws either, unless CreateNext has begun.
+  // the current log. `is_needed`: the writer will not create the log itself, so
+  // CreateNext returns every failure.
+  void WantNext(SequenceNumber base, bool is_needed = false);
+  // Withdraws that, unless CreateNext has begun.
   void CancelNext();
   bool next_is_wanted() const;
   // Creates and registers the next log if it is wanted. Returns OK also if disk
@@ -122,9 +120,9 @@ class LogSet {
   mutable Mutex mu_;
   std::map<uint64_t, LogFile> files_ ABSL_GUARDED_BY(mu_);  // By number.
   std::vector<LogFile> restarts_ ABSL_GUARDED_BY(mu_);      // See Listing.
-  // The argument of WantNext, as long as the next log is wanted.
+  // The arguments of WantNext, as long as the next log is wanted.
   std::optional<SequenceNumber> next_base_ ABSL_GUARDED_BY(mu_);
-  bool next_is_needed_ ABSL_GUARDED_BY(mu_) = false;  // NeedNext has set it.
+  bool next_is_needed_ ABSL_GUARDED_BY(mu_) = false;
   std::unique_ptr<LogWriter> next_ ABSL_GUARDED_BY(mu_);
 };
 
