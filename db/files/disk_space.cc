@@ -58,7 +58,7 @@ SpaceSizes DiskSpace::MeasureFree() {
         why);
   }
   const SpaceSizes now = sizes();
-  SetCheck(kTight, BudgetOf(now).is_tight);
+  is_tight_ = BudgetOf(now).is_tight;
   return now;
 }
 
@@ -101,19 +101,6 @@ uint64_t DiskSpace::Promise::NoteWritten(uint64_t bytes) {
   bytes_ -= bytes;
   space_.promised_bytes_ -= bytes;
   return bytes;
-}
-
-void DiskSpace::SetCheck(uint32_t check, bool is_needed) {
-  if (is_needed) {
-    checks_ |= check;
-  } else {
-    checks_ &= ~check;
-  }
-}
-
-void DiskSpace::set_limit(uint64_t bytes) {
-  limit_ = bytes;
-  SetCheck(kLimited, bytes != 0);
 }
 
 bool DiskSpace::IsOverLimit(uint64_t bytes) const {

@@ -67,13 +67,13 @@ class DiskSpace final : private DiskReserve::Policy {
     const bool borrows_;
   };
 
-  bool disk_is_tight() const { return (checks_ & kTight) != 0; }
+  bool disk_is_tight() const { return is_tight_; }
   // That, or there is a limit. Every write asks for it.
-  bool checks_writes() const { return checks_ != 0; }
+  bool checks_writes() const { return is_tight_ || limit_ != 0; }
 
   // max_space_bytes; 0: there is no limit.
   uint64_t limit() const { return limit_; }
-  void set_limit(uint64_t bytes);
+  void set_limit(uint64_t bytes) { limit_ = bytes; }
   // Would tables and logs use more than that with `bytes` more?
   bool IsOverLimit(uint64_t bytes) const;
 
@@ -96,10 +96,6 @@ class DiskSpace final : private DiskReserve::Policy {
   void TrimReserve();
 
  private:
-  static constexpr uint32_t kLimited = 1;
-  static constexpr uint32_t kTight = 2;
-  void SetCheck(uint32_t check, bool is_needed);
-
   uint64_t Wanted() const override { return WantedReserve(log_bytes_()); }
   uint64_t MustLeave(const IoContext& context) const override;
 
@@ -121,7 +117,7 @@ class DiskSpace final : private DiskReserve::Policy {
   std::atomic<uint64_t> free_or_reserved_bytes_{UINT64_MAX};  // Unknown.
   std::atomic<uint64_t> promised_bytes_{0};
   std::atomic<int> borrowers_{0};
-  std::atomic<uint32_t> checks_{0};
+  std::atomic<bool> is_tight_{false};
 };
 
 }  // namespace lissom
