@@ -13,11 +13,9 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <string>
 #include <vector>
 
 #include "db/wal/log_format.h"
-#include "lissom/file_system.h"
 #include "util/threads/mutex.h"
 
 namespace lissom {
@@ -35,15 +33,6 @@ struct LogFile {
   uint64_t abandoned = 0;
   uint64_t bytes = 0;  // Only of a kept log: the size of its file.
 };
-
-// For Open, whose own log is `next`. Returns those of the older logs `numbers`,
-// which ascend, that are to be kept. A log whose header cannot be read is not
-// kept, and neither are those before it. The same holds for a log that may
-// have lost writes which no later header calls abandoned.
-std::vector<LogFile> FindKeptLogs(FileSystem& files,
-                                  const std::string& directory,
-                                  std::vector<uint64_t> numbers, LogFile next,
-                                  uint64_t keep_bytes);
 
 class KeptLogs {
  public:

@@ -40,6 +40,25 @@ void AddMissingMarks(FileSystem& files, const std::string& directory,
   if (has_added) files.SyncDirectory(directory).IgnoreError();
 }
 
+absl::StatusOr<LogFile> DescribeLog(FileSystem& files, const std::string& path,
+                                    uint64_t number) {
+  LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files.GetFileInfo(path));
+  // Opening a pipe could block.
+  if (info.type != FileInfo::Type::kFile) return absl::DataLossError(path);
+  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> tail,
+                          LogReader::Open(files, path, LogKind::kWal, number));
+  LogFile log = LogFile::Of(tail->header());
+  log.bytes = info.size;
+  return log;
+}
+
+// A recovery that leaves out records skips many sequences, and the header of
+// its log calls them abandoned. If that Open has ended before it made the log,
+// only the gap remains, and nothing says which older records count.
+bool HasUnexplainedGap(const LogFile& log, const LogFile& next) {
+  return next.base - next.abandoned > log.base + kLostRecordsGap / 2;
+}
+
 }  // namespace
 
 absl::Status ClearUnfinishedCreation(FileSystem& files,
@@ -91,7 +110,7 @@ std::vector<LogFile> KeptLogsAmong(FileSystem& files,
                                    const std::string& directory,
                                    uint64_t keep_wal_bytes,
                                    const FoundFiles& found,
-                                   const LogWriter& next) {
+                                   const LogWriter& own_log) {
   std::vector<uint64_t> logs;
   for (const FoundFile& file : found.own) {
     if (file.type == FileType::kWal) logs.push_back(file.number);
@@ -102,8 +121,24 @@ std::vector<LogFile> KeptLogsAmong(FileSystem& files,
       logs.push_back(file.number);
   }
   std::sort(logs.begin(), logs.end());
-  return FindKeptLogs(files, directory, std::move(logs),
-                      LogFile::Of(next.header()), keep_wal_bytes);
+  LogFile next = LogFile::Of(own_log.header());
+  std::vector<LogFile> kept;
+  uint64_t bytes = 0;
+  for (; !logs.empty() && bytes < keep_wal_bytes; logs.pop_back()) {
+    const std::string path = WalFileName(directory, logs.back());
+    const absl::StatusOr<LogFile> log = DescribeLog(files, path, logs.back());
+    if (log.ok()) {
+      if (HasUnexplainedGap(*log, next)) break;
+      next = *log;
+      kept.push_back(*log);
+      bytes += log->bytes;
+    } else if (!absl::IsDataLoss(log.status()) || !kept.empty()) {
+      // Its header may say that older logs end with writes that have failed.
+      // Only the newest log may lack one, if a crash interrupted its creation.
+      break;
+    }
+  }
+  return kept;
 }
 
 std::vector<std::string> RemoveObsolete(FileSystem& files,

@@ -30,12 +30,14 @@ absl::Status RemoveLogsOfUnfinishedResumes(FileSystem& files,
                                            uint64_t keep_wal_bytes,
                                            RecoveredState& state);
 
-// Returns the logs before `next` that stay for feeds.
+// Returns the logs before `own_log` that stay for feeds. A log whose header
+// cannot be read is not kept, and neither are those before it. The same holds
+// for a log that may have lost writes which no later header calls abandoned.
 std::vector<LogFile> KeptLogsAmong(FileSystem& files,
                                    const std::string& directory,
                                    uint64_t keep_wal_bytes,
                                    const FoundFiles& found,
-                                   const LogWriter& next);
+                                   const LogWriter& own_log);
 
 // Looks only at the files that were there before the recovery. Returns those
 // that could not be removed. Also gives each ingested table its mark.
