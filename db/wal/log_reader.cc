@@ -31,9 +31,11 @@ constexpr uint64_t kSectorBytes = 512;
 constexpr size_t kMaxGuessedBytes = 2;
 constexpr uint64_t kMaxGuessCost = uint64_t{256} << 20;
 
+}  // namespace
+
 // Reads ranges of a file. Small ranges come from a window that moves forward.
 // Large ones have a buffer of their own.
-class FileView {
+class LogReader::FileView {
  public:
   FileView(std::unique_ptr<RandomAccessFile> file, std::string path,
            uint64_t size, const IoContext& context)
@@ -163,138 +165,96 @@ class FileView {
   size_t large_capacity_ = 0;
 };
 
-}  // namespace
-
-struct LogReader::Rep {
-  FileView file;
-  const DecodedLogHeader header;
-  const uint32_t tag_word;
-
-  uint64_t offset;  // Of the next record.
-  uint64_t chain;
+// What ScanForMark has found, and how many bytes it may still check.
+struct LogReader::Scan {
+  uint64_t budget = 0;
   std::optional<SyncMark> mark;
-  // The last record that Peek has returned.
-  LogBody last_body;
-  uint64_t last_size = 0;
-  uint64_t last_checksum = 0;
-  bool has_rest = false;
-  bool ended = false;
-  uint64_t scanned_records = 0;
-  uint64_t skip_cost = 0;  // What FindNextRecord has used of its budget.
-  End end;
-
-  Rep(FileView f, const DecodedLogHeader& h)
-      : file(std::move(f)),
-        header(h),
-        tag_word(LogTagWord(h.header.id)),
-        offset(h.length),
-        chain(h.checksum) {}
-
-  std::string_view tag_bytes() const {
-    return {reinterpret_cast<const char*>(&tag_word), sizeof tag_word};
-  }
-
-  absl::StatusOr<std::optional<uint64_t>> RecordSizeAt(uint64_t at);
-  bool Verify(uint64_t at, std::string_view record, uint64_t* checksum) const;
-  absl::Status Parse(uint64_t at, std::string_view record, LogBody* body) const;
-  absl::StatusOr<bool> Decode();
-
-  absl::StatusOr<uint64_t> EndOfNonZeros(uint64_t from);
-  absl::Status Judge();
-  absl::StatusOr<End::Kind> JudgeTail();
-
-  // What ScanForMark has found, and how many bytes it may still check.
-  struct Scan {
-    uint64_t budget = 0;
-    std::optional<SyncMark> mark;
-    uint64_t largest_ordinal = 0;
-    bool any_record = false;
-    bool stops = false;  // At the first record, whose offset is the result.
-  };
-  uint64_t ScanBudget() const {
-    return file.size() > UINT64_MAX / kMaxScanFactor
-               ? UINT64_MAX
-               : file.size() * kMaxScanFactor;
-  }
-  absl::StatusOr<uint64_t> ScanWindow(uint64_t at, Scan* scan);
-  absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
-  absl::StatusOr<std::optional<uint64_t>> FindNextRecord();
-
-  using Offsets = std::vector<uint64_t>;
-  absl::StatusOr<Offsets> FindUnwritten(uint64_t begin, uint64_t limit);
-  absl::StatusOr<bool> IsValidWithLength(uint64_t at, uint64_t body_bytes);
-  absl::StatusOr<bool> MayLackBytes(uint64_t at, uint64_t size);
+  uint64_t largest_ordinal = 0;
+  bool any_record = false;
+  bool stops = false;  // At the first record, whose offset is the result.
 };
+
+LogReader::LogReader(std::unique_ptr<FileView> file,
+                     const DecodedLogHeader& decoded)
+    : file_(std::move(file)),
+      header_(decoded.header),
+      offset_(decoded.length),
+      chain_(decoded.checksum) {}
+LogReader::~LogReader() = default;
+
+uint64_t LogReader::ScanBudget() const {
+  return std::min(file_->size(), UINT64_MAX / kMaxScanFactor) * kMaxScanFactor;
+}
 
 // Returns the size of the record whose header is at `at`; nullopt if the bytes
 // there cannot be a complete record of this file.
-absl::StatusOr<std::optional<uint64_t>> LogReader::Rep::RecordSizeAt(
-    uint64_t at) {
-  const uint64_t left = file.size() - at;
+absl::StatusOr<std::optional<uint64_t>> LogReader::RecordSizeAt(uint64_t at) {
+  const uint64_t left = file_->size() - at;
   if (left <= kLogRecordHeaderBytes) return std::nullopt;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
-                          file.GetAside(at, kLogRecordHeaderBytes));
+                          file_->GetAside(at, kLogRecordHeaderBytes));
   const uint64_t body_bytes = DecodeFixed32(head.data() + 4);
-  if (DecodeFixed32(head.data() + kLogTagOffset) != tag_word ||
+  if (DecodeFixed32(head.data() + kLogTagOffset) != tag_word_ ||
       body_bytes == 0 || body_bytes > left - kLogRecordHeaderBytes) {
     return std::nullopt;
   }
   return kLogRecordHeaderBytes + body_bytes;
 }
 
-bool LogReader::Rep::Verify(uint64_t at, std::string_view record,
-                            uint64_t* checksum) const {
-  *checksum = FileChecksum(header.header.id, at, record.substr(4));
+bool LogReader::Verify(uint64_t at, std::string_view record,
+                       uint64_t* checksum) const {
+  *checksum = FileChecksum(header_.id, at, record.substr(4));
   return static_cast<uint32_t>(*checksum) == DecodeFixed32(record.data());
 }
 
 // Decodes a record with a valid checksum. The record was written with exactly
 // these bytes. So if it cannot be decoded, that is an error: the record is not
 // skipped, and it is not the end of the log.
-absl::Status LogReader::Rep::Parse(uint64_t at, std::string_view record,
-                                   LogBody* body) const {
+absl::Status LogReader::Parse(uint64_t at, std::string_view record,
+                              LogBody* body) const {
   const LogBodyVerdict verdict =
-      ParseLogBody(record.substr(kLogRecordHeaderBytes), header.header, body);
+      ParseLogBody(record.substr(kLogRecordHeaderBytes), header_, body);
   if (verdict == LogBodyVerdict::kOk) return absl::OkStatus();
   if (verdict == LogBodyVerdict::kMalformed) {
-    return CorruptionError(file.path(), at, "malformed log record");
+    return CorruptionError(file_->path(), at, "malformed log record");
   }
   return WithDetail(
       absl::UnimplementedError(absl::StrCat(
-          file.path(), ": log record of a newer lissom at offset ", at)),
-      {.file = file.path(), .offset = at});
+          file_->path(), ": log record of a newer lissom at offset ", at)),
+      {.file = file_->path(), .offset = at});
 }
 
 // Returns whether there is a valid record at `offset`, and if so makes it the
 // last one.
-absl::StatusOr<bool> LogReader::Rep::Decode() {
+absl::StatusOr<bool> LogReader::Decode() {
   LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
-                          file.GetUpTo(offset, kLogRecordHeaderBytes));
-  has_rest = head.find_first_not_of('\0') != std::string_view::npos;
+                          file_->GetUpTo(offset_, kLogRecordHeaderBytes));
+  has_rest_ = head.find_first_not_of('\0') != std::string_view::npos;
   if (head.size() < kLogRecordHeaderBytes) return false;
   LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size,
-                          RecordSizeAt(offset));
+                          RecordSizeAt(offset_));
   if (!size.has_value()) return false;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          file.GetUpTo(offset, *size));
-  if (bytes.size() < *size || !Verify(offset, bytes, &last_checksum)) {
+                          file_->GetUpTo(offset_, *size));
+  if (bytes.size() < *size || !Verify(offset_, bytes, &last_checksum_)) {
     return false;
   }
-  LISSOM_RETURN_IF_ERROR(Parse(offset, bytes, &last_body));
-  last_size = *size;
-  has_rest = false;
+  LISSOM_RETURN_IF_ERROR(Parse(offset_, bytes, &last_body_));
+  last_size_ = *size;
+  has_rest_ = false;
   return true;
 }
 
 // Returns the end of the last byte that is not zero, at or after `from`; `from`
 // if there are only zeros.
-absl::StatusOr<uint64_t> LogReader::Rep::EndOfNonZeros(uint64_t from) {
-  uint64_t end = file.size();
+absl::StatusOr<uint64_t> LogReader::EndOfNonZeros(uint64_t from) {
+  uint64_t end = file_->size();
   while (end > from) {
     const uint64_t begin =
         std::max(from, end - std::min<uint64_t>(end, kWindowBytes));
-    LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                            file.Get(begin, static_cast<size_t>(end - begin)));
+    LISSOM_ASSIGN_OR_RETURN(
+        const std::string_view bytes,
+        file_->Get(begin, static_cast<size_t>(end - begin)));
     const size_t last = bytes.find_last_not_of('\0');
     if (last != std::string_view::npos) return begin + last + 1;
     end = begin;
@@ -302,24 +262,24 @@ absl::StatusOr<uint64_t> LogReader::Rep::EndOfNonZeros(uint64_t from) {
   return from;
 }
 
-absl::Status LogReader::Rep::Judge() {
-  end.offset = offset;
-  LISSOM_ASSIGN_OR_RETURN(end.kind, JudgeTail());
-  ended = true;
+absl::Status LogReader::Judge() {
+  end_.offset = offset_;
+  LISSOM_ASSIGN_OR_RETURN(end_.kind, JudgeTail());
+  ended_ = true;
   return absl::OkStatus();
 }
 
 // Finds out what follows the last record. Requires: there is no valid record at
 // `offset`.
-absl::StatusOr<LogReader::End::Kind> LogReader::Rep::JudgeTail() {
+absl::StatusOr<LogReader::End::Kind> LogReader::JudgeTail() {
   using Kind = End::Kind;
-  if (offset == file.size()) return Kind::kClean;
-  LISSOM_ASSIGN_OR_RETURN(const uint64_t written_end, EndOfNonZeros(offset));
-  if (written_end == offset) return Kind::kZeros;
+  if (offset_ == file_->size()) return Kind::kClean;
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t written_end, EndOfNonZeros(offset_));
+  if (written_end == offset_) return Kind::kZeros;
   const size_t head_bytes = static_cast<size_t>(
-      std::min<uint64_t>(written_end - offset, kLogRecordHeaderBytes));
+      std::min<uint64_t>(written_end - offset_, kLogRecordHeaderBytes));
   LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
-                          file.Get(offset, head_bytes));
+                          file_->Get(offset_, head_bytes));
   // Compare the part of the tag word that was written. The word has no zero
   // bytes, so the zeros after `written_end` are not a part of it.
   const size_t tag_begin = std::min(head_bytes, kLogTagOffset);
@@ -327,13 +287,10 @@ absl::StatusOr<LogReader::End::Kind> LogReader::Rep::JudgeTail() {
   if (tag != tag_bytes().substr(0, tag.size())) return Kind::kBad;
   if (head_bytes < kLogRecordHeaderBytes) return Kind::kIncomplete;
   const uint64_t body_bytes = DecodeFixed32(head.data() + 4);
-  return written_end - offset - kLogRecordHeaderBytes < body_bytes
+  return written_end - offset_ - kLogRecordHeaderBytes < body_bytes
              ? Kind::kIncomplete
              : Kind::kBad;
 }
-
-LogReader::LogReader(std::unique_ptr<Rep> rep) : rep_(std::move(rep)) {}
-LogReader::~LogReader() = default;
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(
     FileSystem& file_system, const std::string& path, LogKind kind,
@@ -342,73 +299,71 @@ LogReader::~LogReader() = default;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
                           file_system.OpenForRead(path, context));
   LISSOM_ASSIGN_OR_RETURN(const uint64_t size, file->Size());
-  FileView view(std::move(file), path, size, context);
+  auto view = std::make_unique<FileView>(std::move(file), path, size, context);
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          view.GetUpTo(0, kMaxLogHeaderBytes));
+                          view->GetUpTo(0, kMaxLogHeaderBytes));
   LISSOM_ASSIGN_OR_RETURN(const DecodedLogHeader header,
                           DecodeLogHeader(bytes, path, kind, number));
-  return std::unique_ptr<LogReader>(
-      new LogReader(std::make_unique<Rep>(std::move(view), header)));
+  return std::unique_ptr<LogReader>(new LogReader(std::move(view), header));
 }
 
 bool LogReader::MoveTo(uint64_t offset) {
-  if (offset > rep_->file.size()) return false;
-  rep_->offset = offset;
+  if (offset > file_->size()) return false;
+  offset_ = offset;
   return true;
 }
 
-absl::Status LogReader::Extend() { return rep_->file.Extend(rep_->offset); }
+absl::Status LogReader::Extend() { return file_->Extend(offset_); }
 
 absl::StatusOr<bool> LogReader::Peek(LogRecord* record) {
   // A valid record never changes. Other bytes in the window may be out of date,
   // so they are read once more.
-  for (bool is_fresh = !rep_->file.has_window();; is_fresh = true) {
-    LISSOM_ASSIGN_OR_RETURN(const bool found, rep_->Decode());
+  for (bool is_fresh = !file_->has_window();; is_fresh = true) {
+    LISSOM_ASSIGN_OR_RETURN(const bool found, Decode());
     if (found) break;
-    rep_->file.Forget();
+    file_->Forget();
     if (is_fresh) return false;
   }
-  *record = rep_->last_body.record;
+  *record = last_body_.record;
   return true;
 }
 
 void LogReader::Advance() {
-  Rep& rep = *rep_;
-  rep.offset += rep.last_size;
-  rep.chain = ExtendLogChain(rep.chain, rep.last_checksum);
-  if (rep.last_body.mark > rep.mark) rep.mark = rep.last_body.mark;
+  offset_ += last_size_;
+  chain_ = ExtendLogChain(chain_, last_checksum_);
+  if (last_body_.mark > mark_) mark_ = last_body_.mark;
 }
 
 absl::StatusOr<bool> LogReader::Next(LogRecord* record) {
-  if (rep_->ended) return false;
+  if (ended_) return false;
   LISSOM_ASSIGN_OR_RETURN(const bool found, Peek(record));
   if (found) {
     Advance();
   } else {
-    LISSOM_RETURN_IF_ERROR(rep_->Judge());
+    LISSOM_RETURN_IF_ERROR(Judge());
   }
   return found;
 }
 
 // Checks whether there is a record at `at`, where a tag word was found. Returns
 // where to continue the search: after the record, or at the next byte.
-absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
+absl::StatusOr<uint64_t> LogReader::TryRecord(uint64_t at, Scan* scan) {
   LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size, RecordSizeAt(at));
   if (!size.has_value()) return at + 1;
   if (*size > scan->budget) {
-    return CorruptionError(file.path(), at,
+    return CorruptionError(file_->path(), at,
                            "gave up looking for synced records after the "
                            "corruption: too many fragments look like records");
   }
   scan->budget -= *size;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                          file.GetAside(at, static_cast<size_t>(*size)));
+                          file_->GetAside(at, static_cast<size_t>(*size)));
   uint64_t checksum;
   if (!Verify(at, bytes, &checksum)) return at + 1;
   LogBody body;
   LISSOM_RETURN_IF_ERROR(Parse(at, bytes, &body));
   scan->any_record = true;
-  if (!scan->stops) ++scanned_records;
+  if (!scan->stops) ++scanned_records_;
   scan->largest_ordinal = std::max(scan->largest_ordinal, body.record.ordinal);
   if (body.mark > scan->mark) scan->mark = body.mark;
   return scan->stops ? at : at + *size;
@@ -416,10 +371,10 @@ absl::StatusOr<uint64_t> LogReader::Rep::TryRecord(uint64_t at, Scan* scan) {
 
 // Checks every tag word in the window that begins at `at`. Returns where the
 // next window begins.
-absl::StatusOr<uint64_t> LogReader::Rep::ScanWindow(uint64_t at, Scan* scan) {
+absl::StatusOr<uint64_t> LogReader::ScanWindow(uint64_t at, Scan* scan) {
   const size_t n =
-      static_cast<size_t>(std::min<uint64_t>(kWindowBytes, file.size() - at));
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes, file.Get(at, n));
+      static_cast<size_t>(std::min<uint64_t>(kWindowBytes, file_->size() - at));
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes, file_->Get(at, n));
   const uint64_t begin = at;
   while (true) {
     const size_t found = bytes.find(
@@ -436,14 +391,13 @@ absl::StatusOr<uint64_t> LogReader::Rep::ScanWindow(uint64_t at, Scan* scan) {
 
 absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
     uint64_t* largest_ordinal, bool* any_record) {
-  Rep& rep = *rep_;
-  LISSOM_DCHECK(rep.ended);
-  Rep::Scan scan;
-  scan.budget = rep.ScanBudget();
-  uint64_t at = rep.end.offset;
+  LISSOM_DCHECK(ended_);
+  Scan scan;
+  scan.budget = ScanBudget();
+  uint64_t at = end_.offset;
   // A body has at least one byte, so no record begins in the last twelve bytes.
-  while (rep.file.size() - at > kLogRecordHeaderBytes) {
-    LISSOM_ASSIGN_OR_RETURN(at, rep.ScanWindow(at, &scan));
+  while (file_->size() - at > kLogRecordHeaderBytes) {
+    LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, &scan));
   }
   *largest_ordinal = std::max(*largest_ordinal, scan.largest_ordinal);
   if (scan.any_record) *any_record = true;
@@ -451,39 +405,38 @@ absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
 }
 
 // Returns the offset of the first valid record after end.offset, if any.
-absl::StatusOr<std::optional<uint64_t>> LogReader::Rep::FindNextRecord() {
-  LISSOM_DCHECK(ended);
+absl::StatusOr<std::optional<uint64_t>> LogReader::FindNextRecord() {
+  LISSOM_DCHECK(ended_);
   Scan scan;
-  scan.budget = ScanBudget() - skip_cost;
+  scan.budget = ScanBudget() - skip_cost_;
   scan.stops = true;
-  uint64_t at = end.offset;
-  while (!scan.any_record && file.size() - at > kLogRecordHeaderBytes) {
+  uint64_t at = end_.offset;
+  while (!scan.any_record && file_->size() - at > kLogRecordHeaderBytes) {
     LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, &scan));
   }
-  skip_cost = ScanBudget() - scan.budget;
+  skip_cost_ = ScanBudget() - scan.budget;
   return scan.any_record ? std::optional(at) : std::nullopt;
 }
 
 absl::StatusOr<bool> LogReader::SkipDamage() {
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next,
-                          rep_->FindNextRecord());
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next, FindNextRecord());
   if (!next.has_value()) return false;
-  rep_->offset = *next;
-  rep_->ended = false;
+  offset_ = *next;
+  ended_ = false;
   return true;
 }
 
 // Returns the offsets in [begin, limit) of the bytes that may never have been
 // written: zeros that reach the end of their sector or of the file. It stops
 // when it has found more than kMaxGuessedBytes.
-absl::StatusOr<LogReader::Rep::Offsets> LogReader::Rep::FindUnwritten(
-    uint64_t begin, uint64_t limit) {
+absl::StatusOr<LogReader::Offsets> LogReader::FindUnwritten(uint64_t begin,
+                                                            uint64_t limit) {
   Offsets found;
   while (begin < limit && found.size() <= kMaxGuessedBytes) {
     const uint64_t sector_end =
-        std::min(file.size(), (begin / kSectorBytes + 1) * kSectorBytes);
+        std::min(file_->size(), (begin / kSectorBytes + 1) * kSectorBytes);
     LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                            file.Get(begin, sector_end - begin));
+                            file_->Get(begin, sector_end - begin));
     // If all bytes are zeros, npos + 1 is 0.
     uint64_t zero = begin + (bytes.find_last_not_of('\0') + 1);
     for (; zero < std::min(limit, sector_end); ++zero) found.push_back(zero);
@@ -493,23 +446,23 @@ absl::StatusOr<LogReader::Rep::Offsets> LogReader::Rep::FindUnwritten(
 }
 
 // Would the record at `at` be valid if its header had this length?
-absl::StatusOr<bool> LogReader::Rep::IsValidWithLength(uint64_t at,
-                                                       uint64_t body_bytes) {
+absl::StatusOr<bool> LogReader::IsValidWithLength(uint64_t at,
+                                                  uint64_t body_bytes) {
   const uint64_t size = kLogRecordHeaderBytes + body_bytes;
-  if (size > file.size() - at) return false;
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view record, file.Get(at, size));
+  if (size > file_->size() - at) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view record, file_->Get(at, size));
   char length[sizeof(uint32_t)];
   EncodeFixed32(length, static_cast<uint32_t>(body_bytes));
   const std::string_view pieces[] = {{length, sizeof length},
                                      record.substr(kLogTagOffset)};
-  return static_cast<uint32_t>(FileChecksum(header.header.id, at, pieces)) ==
+  return static_cast<uint32_t>(FileChecksum(header_.id, at, pieces)) ==
          DecodeFixed32(record.data());
 }
 
 // Can unwritten bytes explain the wrong checksum of the record at `at`, whose
 // length and tag word are right? One or two zeros at the end of a sector are
 // common in complete records too, so all other values are tried in their place.
-absl::StatusOr<bool> LogReader::Rep::MayLackBytes(uint64_t at, uint64_t size) {
+absl::StatusOr<bool> LogReader::MayLackBytes(uint64_t at, uint64_t size) {
   LISSOM_ASSIGN_OR_RETURN(Offsets zeros, FindUnwritten(at, at + 4));
   LISSOM_ASSIGN_OR_RETURN(const Offsets in_body,
                           FindUnwritten(at + kLogRecordHeaderBytes, at + size));
@@ -518,7 +471,7 @@ absl::StatusOr<bool> LogReader::Rep::MayLackBytes(uint64_t at, uint64_t size) {
   if (zeros.size() > kMaxGuessedBytes) return true;
   const uint64_t guesses = uint64_t{1} << (8 * zeros.size());
   if (guesses * size > kMaxGuessCost) return true;
-  LISSOM_ASSIGN_OR_RETURN(const std::string_view stored, file.Get(at, size));
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view stored, file_->Get(at, size));
   std::string record(stored);
   for (uint64_t guess = 0; guess < guesses; ++guess) {
     for (size_t i = 0; i < zeros.size(); ++i) {
@@ -532,38 +485,35 @@ absl::StatusOr<bool> LogReader::Rep::MayLackBytes(uint64_t at, uint64_t size) {
 absl::StatusOr<bool> LogReader::MayBeTorn() {
   // Enough for the header and for all fields before the payload.
   constexpr uint64_t kHeadBytes = 128;
-  Rep& rep = *rep_;
   const uint64_t at = end().offset;
-  const uint64_t left = rep.file.size() - at;
+  const uint64_t left = file_->size() - at;
   if (left <= kLogRecordHeaderBytes) return true;
-  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next,
-                          rep.FindNextRecord());
+  LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> next, FindNextRecord());
   LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
-                          rep.file.Get(at, std::min(left, kHeadBytes)));
+                          file_->Get(at, std::min(left, kHeadBytes)));
   const uint64_t body_bytes = DecodeFixed32(head.data() + 4);
   const std::optional<uint64_t> by_fields =
       LengthOfLogBody(head.substr(kLogRecordHeaderBytes));
   int wrong_tag_bytes = 0;
-  for (size_t i = 0; i < sizeof rep.tag_word; ++i) {
-    if (head[kLogTagOffset + i] != rep.tag_bytes()[i]) ++wrong_tag_bytes;
+  for (size_t i = 0; i < sizeof tag_word_; ++i) {
+    if (head[kLogTagOffset + i] != tag_bytes()[i]) ++wrong_tag_bytes;
   }
   if (wrong_tag_bytes != 0 || by_fields != body_bytes) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const Rep::Offsets zeros,
-        rep.FindUnwritten(at + 4, at + kLogRecordHeaderBytes));
+    LISSOM_ASSIGN_OR_RETURN(const Offsets zeros,
+                            FindUnwritten(at + 4, at + kLogRecordHeaderBytes));
     if (!zeros.empty()) return true;
     // What does not resemble a record may be a stale block of the disk.
     if (wrong_tag_bytes != 0) return wrong_tag_bytes > 1 && !next.has_value();
     if (by_fields.has_value()) {
       LISSOM_ASSIGN_OR_RETURN(const bool has_wrong_length,
-                              rep.IsValidWithLength(at, *by_fields));
+                              IsValidWithLength(at, *by_fields));
       if (has_wrong_length) return false;
     }
   }
   const uint64_t size = kLogRecordHeaderBytes + body_bytes;
   if (next.has_value() && *next - at < size) return false;
   if (size > left) return true;
-  return rep.MayLackBytes(at, size);
+  return MayLackBytes(at, size);
 }
 
 absl::StatusOr<bool> LogReader::IsCompleteNow() {
@@ -584,7 +534,7 @@ absl::Status LogReader::CheckRest(Proof proof) {
 }
 
 absl::Status LogReader::SearchRest(Proof proof) {
-  LISSOM_RETURN_IF_ERROR(rep_->Judge());
+  LISSOM_RETURN_IF_ERROR(Judge());
   uint64_t largest_ordinal = 0;
   bool any_record = false;
   LISSOM_ASSIGN_OR_RETURN(const std::optional<SyncMark> later_mark,
@@ -601,20 +551,6 @@ absl::Status LogReader::SearchRest(Proof proof) {
                      : CorruptionError(path(), offset(), "a record is corrupt");
 }
 
-const LogHeader& LogReader::header() const { return rep_->header.header; }
-const std::string& LogReader::path() const { return rep_->file.path(); }
-bool LogReader::has_rest() const { return rep_->has_rest; }
-const LogReader::End& LogReader::end() const {
-  LISSOM_DCHECK(rep_->ended);
-  return rep_->end;
-}
-std::optional<SyncMark> LogReader::mark() const { return rep_->mark; }
-std::optional<SyncMark> LogReader::record_mark() const {
-  return rep_->last_body.mark;
-}
-uint64_t LogReader::record_keyless() const { return rep_->last_body.keyless; }
-uint64_t LogReader::scanned_records() const { return rep_->scanned_records; }
-uint64_t LogReader::chain_hash() const { return rep_->chain; }
-uint64_t LogReader::offset() const { return rep_->offset; }
+const std::string& LogReader::path() const { return file_->path(); }
 
 }  // namespace lissom

@@ -23,11 +23,14 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/wal/log_format.h"
 #include "lissom/file_system.h"
+#include "util/check.h"
 
 namespace lissom {
 
@@ -42,7 +45,7 @@ class LogReader {
       uint64_t number);
   ~LogReader();
 
-  const LogHeader& header() const;
+  const LogHeader& header() const { return header_; }
   const std::string& path() const;
 
   // Leaves out the records before `offset`, so chain_hash means nothing
@@ -63,7 +66,7 @@ class LogReader {
   absl::Status Extend();
 
   // Did the last Peek return false, and find other bytes than zeros?
-  bool has_rest() const;
+  bool has_rest() const { return has_rest_; }
   // What proves that invalid bytes are corrupt, and not an unfinished record.
   enum class Proof {
     // A later record says that they were durable, or no crash leaves such
@@ -94,7 +97,10 @@ class LogReader {
     uint64_t offset = 0;  // Where the last valid record ends.
     bool has_invalid_bytes() const { return kind >= Kind::kIncomplete; }
   };
-  const End& end() const;
+  const End& end() const {
+    LISSOM_DCHECK(ended_);
+    return end_;
+  }
 
   // Searches everything after end().offset for valid records. Checksums depend
   // on the file and the offset, so all records that it finds are real. Returns
@@ -107,7 +113,8 @@ class LogReader {
   absl::StatusOr<std::optional<SyncMark>> ScanForMark(uint64_t* largest_ordinal,
                                                       bool* any_record);
 
-  uint64_t scanned_records() const;  // How many that call has found.
+  // How many that call has found.
+  uint64_t scanned_records() const { return scanned_records_; }
 
   // Returns whether a crash, or a writer that is still appending, can have left
   // the bytes at end().offset. If not, a record is corrupt. The rule is in
@@ -121,22 +128,58 @@ class LogReader {
   absl::StatusOr<bool> SkipDamage();
 
   // The largest mark in the records that Next returned.
-  std::optional<SyncMark> mark() const;
+  std::optional<SyncMark> mark() const { return mark_; }
   // The mark in the last record that Next or Peek returned, if it has one.
-  std::optional<SyncMark> record_mark() const;
-  uint64_t record_keyless() const;  // Its LogBody::keyless.
-  uint64_t chain_hash() const;      // Of the records that Next returned.
+  std::optional<SyncMark> record_mark() const { return last_body_.mark; }
+  uint64_t record_keyless() const { return last_body_.keyless; }
+  uint64_t chain_hash() const { return chain_; }  // Of the records so far.
   // Where the next record begins, if there is one. Read it before Next, to name
   // it in errors about the payload.
-  uint64_t offset() const;
+  uint64_t offset() const { return offset_; }
 
  private:
-  struct Rep;
-  explicit LogReader(std::unique_ptr<Rep> rep);
+  class FileView;
+  struct Scan;
+  using Offsets = std::vector<uint64_t>;
+
+  LogReader(std::unique_ptr<FileView> file, const DecodedLogHeader& decoded);
+  std::string_view tag_bytes() const {
+    return {reinterpret_cast<const char*>(&tag_word_), sizeof tag_word_};
+  }
+  absl::StatusOr<std::optional<uint64_t>> RecordSizeAt(uint64_t at);
+  bool Verify(uint64_t at, std::string_view record, uint64_t* checksum) const;
+  absl::Status Parse(uint64_t at, std::string_view record, LogBody* body) const;
+  absl::StatusOr<bool> Decode();
+
+  absl::StatusOr<uint64_t> EndOfNonZeros(uint64_t from);
+  absl::Status Judge();
+  absl::StatusOr<End::Kind> JudgeTail();
+  uint64_t ScanBudget() const;
+  absl::StatusOr<uint64_t> ScanWindow(uint64_t at, Scan* scan);
+  absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
+  absl::StatusOr<std::optional<uint64_t>> FindNextRecord();
+
+  absl::StatusOr<Offsets> FindUnwritten(uint64_t begin, uint64_t limit);
+  absl::StatusOr<bool> IsValidWithLength(uint64_t at, uint64_t body_bytes);
+  absl::StatusOr<bool> MayLackBytes(uint64_t at, uint64_t size);
   absl::StatusOr<bool> IsCompleteNow();
   absl::Status SearchRest(Proof proof);
 
-  std::unique_ptr<Rep> rep_;
+  const std::unique_ptr<FileView> file_;
+  const LogHeader header_;
+  const uint32_t tag_word_ = LogTagWord(header_.id);
+  uint64_t offset_;  // Of the next record.
+  uint64_t chain_;
+  std::optional<SyncMark> mark_;
+  // The last record that Peek has returned.
+  LogBody last_body_;
+  uint64_t last_size_ = 0;
+  uint64_t last_checksum_ = 0;
+  bool has_rest_ = false;
+  bool ended_ = false;
+  uint64_t scanned_records_ = 0;
+  uint64_t skip_cost_ = 0;  // What FindNextRecord has used of its budget.
+  End end_;
 };
 
 }  // namespace lissom
