@@ -165,10 +165,10 @@ class LogReader::FileView {
   size_t large_capacity_ = 0;
 };
 
-// What ScanForMark has found, and how many bytes it may still check.
+// What ScanForMark has found, and how many bytes it has checked.
 struct LogReader::Scan {
-  uint64_t budget = 0;
-  std::optional<SyncMark> mark;
+  uint64_t cost = 0;
+  std::optional<SyncMark> mark = {};
   uint64_t largest_ordinal = 0;
   bool any_record = false;
   bool stops = false;  // At the first record, whose offset is the result.
@@ -181,10 +181,6 @@ LogReader::LogReader(std::unique_ptr<FileView> file,
       offset_(decoded.length),
       chain_(decoded.checksum) {}
 LogReader::~LogReader() = default;
-
-uint64_t LogReader::ScanBudget() const {
-  return std::min(file_->size(), UINT64_MAX / kMaxScanFactor) * kMaxScanFactor;
-}
 
 // Returns the size of the record whose header is at `at`; nullopt if the bytes
 // there cannot be a complete record of this file.
@@ -224,7 +220,7 @@ absl::Status LogReader::Parse(uint64_t at, std::string_view record,
       {.file = file_->path(), .offset = at});
 }
 
-// Returns whether there is a valid record at `offset`, and if so makes it the
+// Returns whether there is a valid record at offset_, and if so makes it the
 // last one.
 absl::StatusOr<bool> LogReader::Decode() {
   LISSOM_ASSIGN_OR_RETURN(const std::string_view head,
@@ -270,7 +266,7 @@ absl::Status LogReader::Judge() {
 }
 
 // Finds out what follows the last record. Requires: there is no valid record at
-// `offset`.
+// offset_.
 absl::StatusOr<LogReader::End::Kind> LogReader::JudgeTail() {
   using Kind = End::Kind;
   if (offset_ == file_->size()) return Kind::kClean;
@@ -350,12 +346,12 @@ absl::StatusOr<bool> LogReader::Next(LogRecord* record) {
 absl::StatusOr<uint64_t> LogReader::TryRecord(uint64_t at, Scan* scan) {
   LISSOM_ASSIGN_OR_RETURN(const std::optional<uint64_t> size, RecordSizeAt(at));
   if (!size.has_value()) return at + 1;
-  if (*size > scan->budget) {
+  scan->cost += *size;
+  if ((scan->cost - 1) / kMaxScanFactor >= file_->size()) {
     return CorruptionError(file_->path(), at,
                            "gave up looking for synced records after the "
                            "corruption: too many fragments look like records");
   }
-  scan->budget -= *size;
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                           file_->GetAside(at, static_cast<size_t>(*size)));
   uint64_t checksum;
@@ -389,32 +385,32 @@ absl::StatusOr<uint64_t> LogReader::ScanWindow(uint64_t at, Scan* scan) {
   return std::max(at, begin + n - (kLogRecordHeaderBytes - 1));
 }
 
-absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
-    uint64_t* largest_ordinal, bool* any_record) {
+// Searches the bytes after the last record. Returns where it has stopped.
+absl::StatusOr<uint64_t> LogReader::ScanRest(Scan* scan) {
   LISSOM_DCHECK(ended_);
-  Scan scan;
-  scan.budget = ScanBudget();
   uint64_t at = end_.offset;
   // A body has at least one byte, so no record begins in the last twelve bytes.
-  while (file_->size() - at > kLogRecordHeaderBytes) {
-    LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, &scan));
+  while (!(scan->stops && scan->any_record) &&
+         file_->size() - at > kLogRecordHeaderBytes) {
+    LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, scan));
   }
+  return at;
+}
+
+absl::StatusOr<std::optional<SyncMark>> LogReader::ScanForMark(
+    uint64_t* largest_ordinal, bool* any_record) {
+  Scan scan;
+  LISSOM_RETURN_IF_ERROR(ScanRest(&scan).status());
   *largest_ordinal = std::max(*largest_ordinal, scan.largest_ordinal);
   if (scan.any_record) *any_record = true;
   return scan.mark;
 }
 
-// Returns the offset of the first valid record after end.offset, if any.
+// Returns the offset of the first valid record after end_.offset, if any.
 absl::StatusOr<std::optional<uint64_t>> LogReader::FindNextRecord() {
-  LISSOM_DCHECK(ended_);
-  Scan scan;
-  scan.budget = ScanBudget() - skip_cost_;
-  scan.stops = true;
-  uint64_t at = end_.offset;
-  while (!scan.any_record && file_->size() - at > kLogRecordHeaderBytes) {
-    LISSOM_ASSIGN_OR_RETURN(at, ScanWindow(at, &scan));
-  }
-  skip_cost_ = ScanBudget() - scan.budget;
+  Scan scan = {.cost = skip_cost_, .stops = true};
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t at, ScanRest(&scan));
+  skip_cost_ = scan.cost;
   return scan.any_record ? std::optional(at) : std::nullopt;
 }
 

@@ -154,7 +154,7 @@ class LogReader {
   absl::StatusOr<uint64_t> EndOfNonZeros(uint64_t from);
   absl::Status Judge();
   absl::StatusOr<End::Kind> JudgeTail();
-  uint64_t ScanBudget() const;
+  absl::StatusOr<uint64_t> ScanRest(Scan* scan);
   absl::StatusOr<uint64_t> ScanWindow(uint64_t at, Scan* scan);
   absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
   absl::StatusOr<std::optional<uint64_t>> FindNextRecord();
@@ -178,7 +178,7 @@ class LogReader {
   bool has_rest_ = false;
   bool ended_ = false;
   uint64_t scanned_records_ = 0;
-  uint64_t skip_cost_ = 0;  // What FindNextRecord has used of its budget.
+  uint64_t skip_cost_ = 0;  // Of all calls of FindNextRecord together.
   End end_;
 };
 
