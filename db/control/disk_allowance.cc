@@ -1,7 +1,6 @@
 #include "db/control/disk_allowance.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "db/compaction/fit_plan.h"
@@ -32,11 +31,9 @@ uint64_t DiskAllowance::NextStep(const SpaceSizes& sizes) {
 }
 
 DiskAllowance::Fit DiskAllowance::Measure(const Write& write) {
-  PendingPut pending;
-  pending.sum_ = &pending_bytes_;
-  pending.bytes_ = write.bytes;
   const uint64_t others =
       pending_bytes_.fetch_add(write.bytes, std::memory_order_relaxed);
+  PendingPut pending(&pending_bytes_, {write.bytes});
   SpaceDemand demand = {.log_bytes = others + write.bytes,
                         .table_bytes = write.table_bytes,
                         .has_put = write.has_put,
@@ -63,10 +60,8 @@ DiskAllowance::Fit DiskAllowance::Measure(const Write& write) {
   }
   (write.has_put ? for_any_ : for_deletes_)
       .store(static_cast<int64_t>(fit.allowance), std::memory_order_relaxed);
-  if (fit.lacking == 0 && write.pending != nullptr) {
-    std::swap(write.pending->sum_, pending.sum_);
-    std::swap(write.pending->bytes_, pending.bytes_);
-  }
+  if (fit.lacking == 0 && write.pending != nullptr)
+    write.pending->swap(pending);
   return {.lacking = fit.lacking,
           .step_fits = deps_.space.disk_is_tight() &&
                        BudgetOf(sizes).max_budget >= demand.step,

@@ -10,6 +10,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <string>
 
 #include "absl/status/status.h"
@@ -29,21 +30,14 @@ class DiskAllowance {
   }
   bool TakeForDeletes(uint64_t bytes) { return Take(for_deletes_, bytes); }
 
-  // Counts a put that Measure has admitted, until that is in the WAL.
-  class PendingPut {
-   public:
-    PendingPut() = default;
-    ~PendingPut() {
-      if (sum_ != nullptr) sum_->fetch_sub(bytes_, std::memory_order_relaxed);
+  struct Subtract {
+    void operator()(std::atomic<uint64_t>* sum) const {
+      sum->fetch_sub(bytes, std::memory_order_relaxed);
     }
-    PendingPut(const PendingPut&) = delete;
-    PendingPut& operator=(const PendingPut&) = delete;
-
-   private:
-    friend class DiskAllowance;
-    std::atomic<uint64_t>* sum_ = nullptr;
-    uint64_t bytes_ = 0;
+    uint64_t bytes;
   };
+  // Counts a put that Measure has admitted, until that is in the WAL.
+  using PendingPut = std::unique_ptr<std::atomic<uint64_t>, Subtract>;
   struct Write {
     uint64_t bytes = 0;
     bool has_put = true;
