@@ -129,6 +129,8 @@ class Replay {
       }
       LISSOM_RETURN_IF_ERROR(SearchLogForMarks(**reader));
     }
+    greatest_mark_ =
+        std::max(greatest_mark_, (*reader)->mark().value_or(SyncMark()));
     return JudgeMarks();
   }
 
@@ -197,7 +199,6 @@ class Replay {
       }
     }
     result_.records += records;
-    NoteMark(reader.mark());
     const LogReader::End& end = reader.end();
     LISSOM_RETURN_IF_ERROR(CheckCleanStop(reader, number));
     last_end_ = Break{.at = {number, end.offset}, .kind = end.kind};
@@ -268,7 +269,6 @@ class Replay {
       NoteLost(record.ordinal);
       ++break_->records;
     }
-    NoteMark(reader.mark());
     return ScanBehind(reader).status();
   }
 
@@ -278,14 +278,10 @@ class Replay {
     bool any_record = false;
     LISSOM_ASSIGN_OR_RETURN(const std::optional<SyncMark> mark,
                             reader.ScanForMark(&largest_ordinal, &any_record));
-    NoteMark(mark);
+    greatest_mark_ = std::max(greatest_mark_, mark.value_or(SyncMark()));
     if (any_record) NoteLost(largest_ordinal);
     break_->records += reader.scanned_records();
     return any_record;
-  }
-
-  void NoteMark(const std::optional<SyncMark>& mark) {
-    if (mark.has_value() && *mark > greatest_mark_) greatest_mark_ = *mark;
   }
 
   void NoteLost(SequenceNumber first) {
