@@ -131,21 +131,16 @@ class Opener {
   FileSystem& files() { return *options_.file_system; }
 
   absl::Status Try() {
-    absl::StatusOr<RecoveredState> state =
-        Guarded([this] { return Prepare(); });
-    if (!state.ok()) {
-      RemoveMadeFiles();
-      return std::move(state).status();
-    }
     bool switched = false;
-    absl::Status status =
-        Guarded([&] { return Install(*std::move(state), &switched); });
+    absl::Status status = Guarded([&]() -> absl::Status {
+      LISSOM_ASSIGN_OR_RETURN(RecoveredState state, Prepare());
+      return Install(std::move(state), &switched);
+    });
     if (switched) {
       made_tables_.clear();  // The manifest names them.
       made_log_.clear();
-    } else if (!status.ok()) {
-      RemoveMadeFiles();
     }
+    if (!status.ok()) RemoveMadeFiles();
     return status;
   }
 
@@ -222,7 +217,12 @@ class Opener {
     LISSOM_ASSIGN_OR_RETURN(lock_, files().LockFile(LockFileName(path_)));
     GuardedDirectory guarded =
         GuardDirectory(options_.file_system, std::move(lock_));
-    ServeBinding(guarded);
+    if (binding_.spare_files != nullptr) {
+      guarded = WithSpareFiles(std::move(guarded), path_, binding_.spare_files);
+    }
+    if (binding_.can_hold_files) {
+      guarded.files = hold_ = std::make_shared<FileHold>(guarded.files, path_);
+    }
     reserve_ = std::make_shared<DiskReserve>(std::move(guarded.files), path_,
                                              options_.allow_fallocate);
     options_.file_system = reserve_;
@@ -233,15 +233,6 @@ class Opener {
     exists_ = state == DirectoryState::kDatabase;
     if (exists_) return CheckMayExist();
     return options_.create_if_missing ? absl::OkStatus() : NoDatabaseError();
-  }
-
-  void ServeBinding(GuardedDirectory& guarded) {
-    if (binding_.spare_files != nullptr) {
-      guarded = WithSpareFiles(std::move(guarded), path_, binding_.spare_files);
-    }
-    if (binding_.can_hold_files) {
-      guarded.files = hold_ = std::make_shared<FileHold>(guarded.files, path_);
-    }
   }
 
   absl::Status NoDatabaseError() const {
