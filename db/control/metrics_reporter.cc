@@ -10,16 +10,14 @@ namespace lissom {
 namespace {
 
 void AddMemtables(Keyspace& keyspace, Metrics* metrics) LISSOM_DB_LOCKED {
-  if (keyspace.active()) {
-    metrics->active_memtable_bytes += keyspace.active()->memory_bytes();
-    metrics->active_memtable_entries += keyspace.active()->entries();
-  }
   for (const Ref<const Memtable>& memtable : keyspace.Memtables()) {
     metrics->memtable_bytes += memtable->memory_bytes();
     metrics->memtable_entries += memtable->entries();
     const uint64_t deletes = memtable->deletes();
     metrics->memtable_deletes += deletes;
     if (memtable.get() == keyspace.active().get()) {
+      metrics->active_memtable_bytes += memtable->memory_bytes();
+      metrics->active_memtable_entries += memtable->entries();
       metrics->active_memtable_deletes += deletes;
     }
     ++metrics->memtables;
