@@ -40,7 +40,7 @@ constexpr size_t kKiB = 1024;
 constexpr size_t kMiB = 1024 * kKiB;
 constexpr size_t kGiB = 1024 * kMiB;
 
-constexpr int kDefaultWriteBuffers = 4;
+constexpr int kDefaultWriteBuffers = 2;
 constexpr size_t kMaxDerivedBuffer = 64 * kMiB;
 constexpr size_t kMinBuffer = 64 * kKiB;
 // With a smaller budget, the process would not use much less memory.

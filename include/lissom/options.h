@@ -414,7 +414,7 @@ struct ColumnFamilyOptions {
   // MiB.
   std::optional<size_t> write_buffer_size;
   // How many memtables may exist, including the active one, before writes wait
-  // for a flush. The range is 2 to 64; if unset, it is 4.
+  // for a flush. The range is 2 to 64; if unset, it is 2.
   //
   // The memtables of all column families together are limited to the size that
   // is allowed for the default family's memtables. With many families,

@@ -35,7 +35,7 @@ namespace {
 // database, so that a refused start leaves no files behind.
 absl::StatusOr<std::unique_ptr<DB>> OpenDatabase(const MemberOptions& options,
                                                  bool rejoins) {
-  Options db = cluster::WithoutAutomaticBlobFiles(options.db);
+  Options db = cluster::WithClusterDefaults(options.db);
   db.create_if_missing = false;
   if (db.clock == nullptr) db.clock = options.clock;
   // Members of one process must go on when the disks of others hang.

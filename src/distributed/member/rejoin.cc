@@ -237,7 +237,7 @@ absl::Status SyncParent(FileSystem& files, const std::string& path) {
 absl::StatusOr<std::unique_ptr<DB>> OpenExisting(const MemberOptions& options,
                                                  const std::string& directory,
                                                  decltype(&DB::Open) open) {
-  Options db = cluster::WithoutAutomaticBlobFiles(options.db);
+  Options db = cluster::WithClusterDefaults(options.db);
   db.create_if_missing = false;
   db.info_log = nullptr;  // That log belongs to the new directory.
   absl::StatusOr<std::unique_ptr<DB>> opened = open(db, directory);

@@ -237,7 +237,7 @@ absl::StatusOr<std::string> TryToRestore(const RestorePlan& plan,
                           CheckTargetIsEmpty(plan, target));
   LISSOM_RETURN_IF_ERROR(CheckLossIsAccepted(plan, target, *counts));
   const Map map = CreateRestoredCluster(plan, target);
-  Options options = WithoutAutomaticBlobFiles(target.db);
+  Options options = WithClusterDefaults(target.db);
   options.create_if_missing = true;
   options.error_if_exists = true;
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<DB> db,
