@@ -163,6 +163,10 @@ inline OptionsHandle HandleOf(const DBOptions& database,
     status.UpdateIfOk(Call(rocksdb_cpp_assign_option, handle.get(),
                            name.c_str(), value.c_str()));
   }
+  // A field does not show whether the program has assigned it, so the number
+  // of jobs never follows the CPUs.
+  rocksdb_options_set_max_background_jobs(handle.get(),
+                                          database.max_background_jobs);
   SetObjects(database, handle.get());
   status.UpdateIfOk(SetCallbacks(family, database.info_log, handle.get()));
   return handle;

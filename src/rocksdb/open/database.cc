@@ -128,9 +128,14 @@ std::shared_ptr<const Family> CreateFamily(rocksdb_t& handle,
   if (IsOfMachine(*request.options->files)) {
     CheckOneFileSystem(*request.options, handle.path);
   }
-  ColumnFamilyOptions options = TranslateFamily(request, handle.refusal);
-  if (handle.is_ttl_db || request.ttl_seconds > 0) ApplyTtl(request, options);
-  Family family = {{}, options.comparator, *request.options};
+  Family family = {{}, nullptr, *request.options};
+  if (family.options.filter.has_value())
+    family.options.filter->mutex = handle.filter_mutex;
+  const FamilyRequest own = {request.name, &family.options,
+                             request.ttl_seconds};
+  ColumnFamilyOptions options = TranslateFamily(own, handle.refusal);
+  if (handle.is_ttl_db || own.ttl_seconds > 0) ApplyTtl(own, options);
+  family.comparator = options.comparator;
   const bool is_new = handle.memory->AddFamily(request);
   auto created = handle.db->CreateColumnFamily(options, request.name);
   if (!created.ok() && is_new) handle.memory->RemoveFamily(request.name);

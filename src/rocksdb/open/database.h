@@ -140,6 +140,9 @@ struct rocksdb_t {
   lissom::rocksdb_c::FamilyList families;
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =
       std::make_shared<lissom::rocksdb_c::Refusal>();
+  // It is set if the database runs more jobs than the program expects. Single
+  // compaction filters of new families are then called one at a time.
+  std::shared_ptr<lissom::Mutex> filter_mutex;
   bool flushes_at_shutdown = true;
   bool is_ttl_db = false;  // As in OpenRequest.
   bool is_read_only = false;

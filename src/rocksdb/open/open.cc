@@ -200,6 +200,8 @@ Handle* OpenDatabase(
     std::unique_ptr<Handle> handle = std::make_unique<Handle>()) {
   const rocksdb_options_t& given = *request.options;
   Options options = TranslateDatabase(given, request.families, handle->refusal);
+  if (!SetsThreads(given) && options.max_background_jobs > 2)
+    handle->filter_mutex = std::make_shared<Mutex>();
   handle->flushes_at_shutdown = given.avoid_flush_during_shutdown == 0;
   handle->is_ttl_db = request.is_ttl_db;
   handle->is_read_only = request.read_only;

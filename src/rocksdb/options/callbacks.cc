@@ -48,12 +48,20 @@ class CallbackFilter final : public CompactionFilter {
  public:
   CallbackFilter(rocksdb_c::Filter filter, int level,
                  std::unique_ptr<rocksdb_compactionfilter_t> owned)
-      : filter_(filter), level_(level), owned_(std::move(owned)) {
-    if (!filter.ignores_snapshots) Refuse(kFilterWithSnapshots);
+      : filter_(std::move(filter)), level_(level), owned_(std::move(owned)) {
+    if (!filter_.ignores_snapshots) Refuse(kFilterWithSnapshots);
   }
 
   Decision Filter(std::string_view key, std::string_view value,
                   std::string* new_value) override {
+    if (filter_.mutex == nullptr) return Call(key, value, new_value);
+    const MutexLock lock(*filter_.mutex);
+    return Call(key, value, new_value);
+  }
+
+ private:
+  Decision Call(std::string_view key, std::string_view value,
+                std::string* new_value) {
     char* changed = nullptr;  // It stays the callback's.
     size_t size = 0;
     unsigned char is_changed = 0;
@@ -67,7 +75,6 @@ class CallbackFilter final : public CompactionFilter {
     return Decision::kChangeValue;
   }
 
- private:
   const rocksdb_c::Filter filter_;
   const int level_;
   const std::unique_ptr<rocksdb_compactionfilter_t> owned_;  // May be null.
@@ -75,7 +82,7 @@ class CallbackFilter final : public CompactionFilter {
 
 class SingleFilterFactory final : public CompactionFilterFactory {
  public:
-  explicit SingleFilterFactory(Filter filter) : filter_(filter) {}
+  explicit SingleFilterFactory(Filter filter) : filter_(std::move(filter)) {}
 
   std::unique_ptr<CompactionFilter> Create(
       const CompactionFilter::Context& context) override {
@@ -164,7 +171,7 @@ std::shared_ptr<const Comparator> NewComparator(
 }
 
 std::shared_ptr<CompactionFilterFactory> NewFilterFactory(Filter filter) {
-  return std::make_shared<SingleFilterFactory>(filter);
+  return std::make_shared<SingleFilterFactory>(std::move(filter));
 }
 
 std::shared_ptr<Logger> NewLogger(LogTarget target) {

@@ -21,6 +21,7 @@
 #include "lissom/comparator.h"
 #include "lissom/logger.h"
 #include "lissom/merge_operator.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::rocksdb_c {
 
@@ -92,6 +93,7 @@ struct Filter {
   unsigned char (*filter)(void*, int, const char*, size_t, const char*, size_t,
                           char**, size_t*, unsigned char*) = nullptr;
   bool ignores_snapshots = true;
+  std::shared_ptr<Mutex> mutex = nullptr;  // If it is set, each call holds it.
 };
 
 // RocksDB has no such filters either: its compactions fail.

@@ -250,16 +250,13 @@ void TranslateMessages(const rocksdb_options_t& given, DBOptions& options) {
   }
 }
 
-// The jobs follow the CPUs only if the program says nothing about threads, and
-// has no single filter, which need not be thread-safe with RocksDB's default.
+// A single filter need not be thread-safe with RocksDB's default of two jobs.
 int BackgroundJobsOf(const rocksdb_options_t& given,
                      std::span<const FamilyRequest> families) {
   const auto has_filter = [](const FamilyRequest& family) {
     return family.options->filter.has_value();
   };
-  if (given.has_max_background_jobs || given.max_background_compactions >= 0 ||
-      given.max_background_flushes >= 0 || HasGivenCompactionThreads() ||
-      std::ranges::any_of(families, has_filter)) {
+  if (SetsThreads(given) || std::ranges::any_of(families, has_filter)) {
     const int64_t jobs = int64_t{given.max_background_compactions} +
                          std::max(given.max_background_flushes, 1);
     return static_cast<int>(std::clamp<int64_t>(
@@ -272,6 +269,12 @@ int BackgroundJobsOf(const rocksdb_options_t& given,
 }
 
 }  // namespace
+
+bool SetsThreads(const rocksdb_options_t& given) {
+  return given.has_max_background_jobs ||
+         given.max_background_compactions >= 0 ||
+         given.max_background_flushes >= 0 || HasGivenCompactionThreads();
+}
 
 std::vector<CompressionStep> CompressionStepsOf(
     const rocksdb_options_t& given) {

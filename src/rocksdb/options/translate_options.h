@@ -22,6 +22,10 @@ struct FamilyRequest {
   int ttl_seconds = 0;  // 0 or less: values do not expire.
 };
 
+// Has the program chosen a number of jobs or threads? Otherwise the number of
+// jobs follows the CPUs.
+bool SetsThreads(const rocksdb_options_t& given);
+
 // In RocksDB the second element of compression_per_level is for the base level:
 // the one that level 0 is compacted into. That is the last level in a small
 // family, and a higher one as it grows. lissom's list is by the numbers of the

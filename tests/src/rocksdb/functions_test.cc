@@ -302,6 +302,59 @@ TEST_F(CFunctions, JobsAndSubcompactionsFollowTheCpusUnlessTheyAreSet) {
   EXPECT_EQ(numbers_of(given, 64), std::pair(2, 1));
   EXPECT_EQ(numbers_of(reloaded(given), 64), std::pair(2, 1));
 }
+
+TEST_F(CFunctions, WithManyCpusASingleFilterGetsOneCallAtATime) {
+  static constexpr int kKeys = 2000;
+  struct Calls {
+    std::atomic<int> running{0};
+    std::atomic<int> overlapping{0};
+    std::atomic<int> all{0};
+  } calls;
+  const auto count = [](void* state, int, const char*, size_t, const char*,
+                        size_t, char**, size_t*,
+                        unsigned char*) -> unsigned char {
+    auto& seen = *static_cast<Calls*>(state);
+    if (++seen.running > 1) ++seen.overlapping;
+    std::this_thread::yield();
+    ++seen.all;
+    --seen.running;
+    return 0;
+  };
+  const auto filter =
+      Owned(rocksdb_compactionfilter_create(
+                &calls, [](void*) {}, count, [](void*) { return "count"; }),
+            rocksdb_compactionfilter_destroy);
+  ASSERT_OK(SetDefaultPoolThreads(Executor::Priority::kLow, 0));
+  processors_in_tests = 64;
+  const std::string opened = Open();
+  processors_in_tests = 1;
+  ASSERT_EQ(opened, "");
+  rocksdb_options_set_compaction_filter(options_, filter.get());
+  for (const char* name : {"a", "b", "c"}) {
+    ASSERT_EQ(ErrorOf([&](char** error) {
+                families_.push_back(
+                    rocksdb_create_column_family(db_, options_, name, error));
+              }),
+              "");
+    for (int i = 0; i < kKeys; ++i) {
+      const std::string key = std::to_string(i);
+      ASSERT_EQ(ErrorOf(rocksdb_put_cf, db_, write_, families_.back(),
+                        key.data(), key.size(), key.data(), key.size()),
+                "");
+    }
+  }
+  std::vector<std::thread> threads;
+  threads.reserve(families_.size());
+  for (auto* const family : families_) {
+    threads.emplace_back([this, family] {
+      rocksdb_compact_range_cf(db_, family, nullptr, 0, nullptr, 0);
+    });
+  }
+  for (std::thread& thread : threads) thread.join();
+  Close();
+  EXPECT_GE(calls.all, 3 * kKeys);
+  EXPECT_EQ(calls.overlapping, 0);
+}
 #endif  // LISSOM_CHECKS
 
 TEST_F(CFunctions, LowPriAndWalBytesPerSyncReachTheEngine) {
