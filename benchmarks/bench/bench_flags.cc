@@ -86,7 +86,7 @@ std::vector<Flag> DatabaseFlags(Flags& f) {
       {"write_buffer_size", &f.write_buffer_size, 0, kMaxBytes,
        "bytes of a memtable; -1: 64 MiB, or derived from --memory_budget"},
       {"max_write_buffer_number", &f.max_write_buffer_number, 2, 64,
-       "memtables, the active one included; -1: 4"},
+       "memtables, the active one included; -1: 2"},
       {"memtablerep", &f.memtablerep, 0, 0,
        "how a memtable finds a key; vector means tree",
        "tree|skip_list|vector"},
@@ -389,7 +389,7 @@ void SetSizes(const Flags& f, Options* options) {
     options->block_cache_size = f.cache_size.value_or(256 << 20);
   }
   options->max_write_buffer_number =
-      static_cast<int>(f.max_write_buffer_number.value_or(4));
+      static_cast<int>(f.max_write_buffer_number.value_or(2));
 }
 
 }  // namespace
