@@ -39,6 +39,7 @@ class DictionaryTest : public testing::Test {
     options.block_size = 1024;
     options.block_cache_size = size_t{8} << 20;
     options.write_buffer_size = size_t{128} << 10;
+    options.max_write_buffer_number = 4;
     options.target_file_size_base = size_t{128} << 10;
     options.max_bytes_for_level_base = uint64_t{256} << 10;
     options.max_subcompactions = 3;

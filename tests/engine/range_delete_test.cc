@@ -222,6 +222,7 @@ TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughOthersWrite) {
 }
 
 TEST_F(RangeDeleteTest, GivesDiskSpaceBackAlthoughAFlushIsRunning) {
+  options_.max_write_buffer_number = 3;  // A second seal needs room.
   Open();
   ASSERT_NO_FATAL_FAILURE(Fill(2000, 1000));
   ASSERT_OK(db_->Put({}, "a", "1"));

@@ -134,6 +134,7 @@ class RateLimitedDb : public testing::Test {
 
   static Options Base() {
     Options options;
+    options.max_write_buffer_number = 4;  // So flushes can wait in a queue.
     options.create_if_missing = true;
     options.write_buffer_size = size_t{64} << 10;
     options.target_file_size_base = size_t{64} << 10;

@@ -49,6 +49,7 @@ class TunerTest : public TunedDb {
 };
 
 TEST_F(TunerTest, ACallIsAllOrNothing) {
+  options_.max_write_buffer_number = 4;
   Open();
   const std::string before = db_->GetOptions()->ToText();
   const size_t operations = memory_->operation_count();

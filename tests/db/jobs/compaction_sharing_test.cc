@@ -55,6 +55,7 @@ class DbCompactionsTest : public testing::Test {
     options.info_log = std::make_shared<NullLogger>();
     options.listeners = {events_};
     options.write_buffer_size = size_t{64} << 10;
+    options.max_write_buffer_number = 4;  // The families share this memory.
     options.level0_file_num_compaction_trigger = 2;
     db_ = *DB::Open(options, "/db");
   }

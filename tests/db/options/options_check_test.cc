@@ -226,7 +226,7 @@ TEST(OptionsCheck, ResourcesBringTheirOwnBudgetAndCache) {
       {{"large memtables",
         [](Options& o) {
           o.resources = resources;
-          o.write_buffer_size = 16 * kMiB;
+          o.write_buffer_size = 32 * kMiB;
         }}},
       "resources must have a memory_budget above write_buffer_size times "
       "max_write_buffer_number");

@@ -231,8 +231,8 @@ TEST_F(CMemory, AVariableSetsOneBudgetForAllDatabases) {
   SetCache(options_, 8);
   const auto other = Owned(
       rocksdb_open(options_, (path_ + "2").c_str(), nullptr), rocksdb_close);
-  EXPECT_THAT(CacheMebibytes(db_), About(576));
-  EXPECT_THAT(CacheMebibytes(other.get()), About(576));
+  EXPECT_THAT(CacheMebibytes(db_), About(704));
+  EXPECT_THAT(CacheMebibytes(other.get()), About(704));
   Close();
 }
 
