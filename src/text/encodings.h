@@ -2,10 +2,13 @@
 #ifndef LISSOM_SRC_TEXT_ENCODINGS_H_
 #define LISSOM_SRC_TEXT_ENCODINGS_H_
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -22,14 +25,11 @@ inline bool IsUtf8(std::string_view bytes) {
 // Returns the bytes that `digits` encode, or nullopt if they are not two
 // hexadecimal digits for each byte. Letters may have either case.
 inline std::optional<std::string> HexBytes(std::string_view digits) {
-  std::string bytes;
-  bytes.reserve(digits.size() / 2);
-  for (; !digits.empty(); digits.remove_prefix(2)) {
-    const std::optional<char> byte = HexByte(digits);
-    if (!byte.has_value()) return std::nullopt;
-    bytes += *byte;
+  if (digits.size() % 2 != 0 ||
+      !std::ranges::all_of(digits, absl::ascii_isxdigit)) {
+    return std::nullopt;
   }
-  return bytes;
+  return absl::HexStringToBytes(ToAbsl(digits));
 }
 
 }  // namespace lissom
