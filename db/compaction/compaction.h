@@ -146,7 +146,7 @@ struct CompactionPlan {
   std::vector<std::pair<int, Version::Tables>> runs() const;
   // Of inputs and overlapping. For a trim: about what it takes off its input.
   uint64_t input_bytes() const;
-  uint64_t input_entries() const;     // Of inputs and overlapping.
+  uint64_t input_entries() const;  // Of inputs and overlapping.
   // An upper limit, except that merges are assumed to meet average values.
   uint64_t moved_blob_bytes() const;
   // The earliest first_expiry and the latest last_expiry of the tables that the
