@@ -60,7 +60,9 @@ LargeValues SurveyValues(const KeyOrder& order, const Memtable& memtable,
 // The pieces are compressed together, which finds what values have in common.
 bool Compresses(std::string_view sample, const ColumnFamilyOptions& options) {
   const Compression last = CompressionOf(options, Version::kLevels - 1);
-  // A user who has chosen a compression wants small files.
+  // A user who has chosen a compression wants small files. Otherwise the limit
+  // is lower than that of tables. Records like YCSB's lie between the two, and
+  // are fastest uncompressed in a table (docs/internals/profiles.md).
   const LeastSaving saving = last.enabled() && !last.automatic()
                                  ? LeastSaving::kEighth
                                  : LeastSaving::kQuarter;

@@ -18,7 +18,7 @@
 //   times the space of their dictionaries.
 //
 // With Auto(), flushes and most compactions compress the data of a table only
-// if that saves at least 25%. After 64 blocks that do not shrink, compression
+// if that saves at least 33%. After 64 blocks that do not shrink, compression
 // is attempted on only every seventh block, and after 512 on every 61st, until
 // one does shrink.
 //

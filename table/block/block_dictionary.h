@@ -62,7 +62,7 @@ std::string MakeBlockDictionary(const Compression& compression,
 
 // The share of its bytes that a block or a value must save to be stored
 // compressed. The value is the denominator.
-enum class LeastSaving : uint8_t { kEighth = 8, kQuarter = 4 };
+enum class LeastSaving : uint8_t { kEighth = 8, kQuarter = 4, kThird = 3 };
 
 // Returns the largest compressed size of `raw` bytes that saves enough.
 constexpr size_t MaxShrunkSize(size_t raw, LeastSaving saving) {

@@ -54,10 +54,10 @@ class ValuePacker {
   // drafts. Until then no result uses one.
   void UseDictionaries(std::span<const std::string_view> drafts);
   bool saves_space() const { return packing_.saves_space; }
-  // For all that the table compresses itself. A smaller saving than 25% is not
+  // For all that the table compresses itself. A smaller saving than 33% is not
   // worth the time that each read needs to decode it, unless space is short.
   LeastSaving least_saving() const {
-    return saves_space() ? LeastSaving::kEighth : LeastSaving::kQuarter;
+    return saves_space() ? LeastSaving::kEighth : LeastSaving::kThird;
   }
 
   enum class Content : uint8_t {

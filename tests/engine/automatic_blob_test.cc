@@ -31,6 +31,30 @@ class NoFilters final : public CompactionFilterFactory {
   }
 };
 
+// Returns a record as YCSB's client makes it and its RocksDB binding stores it.
+std::string YcsbRecord(Random& random) {
+  constexpr uint64_t kMasks[] = {31, 63, 95};
+  const std::string zeros(3, '\0');  // Lengths have four bytes.
+  std::string record;
+  for (int field = 0; field < 10; ++field) {
+    absl::StrAppend(&record, zeros, "\x06", "field", field, zeros, "\x64");
+    for (size_t i = 0; i < 100; ++i)
+      record += static_cast<char>(' ' + (random.Next() & kMasks[i % 3]));
+  }
+  return record;
+}
+
+TEST_F(AutomaticBlobTest, YcsbRecordsStayUncompressedInTheirTable) {
+  constexpr int kRecords = 3000;
+  Create();
+  for (int i = 0; i < kRecords; ++i)
+    ASSERT_OK(db_->Put({}, Key(i), model_[Key(i)] = YcsbRecord(random_)));
+  EXPECT_EQ(Flush(), kInTable);
+  EXPECT_GE(db_->GetMetrics().table_bytes,
+            kRecords * model_.begin()->second.size());
+  ExpectIntact();
+}
+
 TEST_F(AutomaticBlobTest, AFlushAdoptsAWalOfLargeValuesAndWritesNoneAgain) {
   Create();
   for (int flush = 0; flush < 3; ++flush) {

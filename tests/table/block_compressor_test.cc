@@ -99,11 +99,11 @@ TEST_F(AutoCompressionTest, TriesEvenFewerBlocksAfterVeryMuchNoise) {
   EXPECT_GT(skipped, 7);
 }
 
-// The last 20% of each value repeat its start.
-TEST_F(AutoCompressionTest, LeavesASavingBelowAQuarterUnlessSpaceIsShort) {
+// The last 30% of each value repeat its start.
+TEST_F(AutoCompressionTest, LeavesASavingBelowAThirdUnlessSpaceIsShort) {
   const std::string block = BlockOf([this] {
-    const std::string noise = Noise(random_, 800, 256);
-    return noise + noise.substr(0, 200);
+    const std::string noise = Noise(random_, 700, 256);
+    return noise + noise.substr(0, 300);
   });
   const auto codec_with = [&](Compression compression,
                               const std::optional<Packing>& packing) {

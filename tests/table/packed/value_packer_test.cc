@@ -112,19 +112,19 @@ TEST_F(ValuePackerTest, ToSaveSpaceItPassesCopiesOnButPacksNothingNew) {
   EXPECT_EQ(again, packed);
 }
 
-// Prefix codes save about 15% of random printable bytes, as in YCSB's values.
-TEST_F(ValuePackerTest, PacksNoValueThatSavesLessThanAQuarter) {
-  TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/95);
+// Prefix codes save about 30% of these bytes, as of YCSB's records.
+TEST_F(ValuePackerTest, PacksNoValueThatSavesLessThanAThird) {
+  TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/48);
   std::string packed;
   EXPECT_FALSE(packer_.Pack(&packed));
 }
 
 // Releases up to 0.7.0 also packed values with such a saving.
-TEST_F(ValuePackerTest, CopiesABlockThatSavesLessThanAQuarter) {
-  TakeRandomBytes(/*key_bytes=*/280, /*alphabet=*/48);
+TEST_F(ValuePackerTest, CopiesABlockThatSavesLessThanAThird) {
+  TakeRandomBytes(/*key_bytes=*/280, /*alphabet=*/30);
   std::string packed;
   ASSERT_TRUE(packer_.Pack(&packed));
-  ASSERT_GT(packed.size(), draft_.size() * 3 / 4);
+  ASSERT_GT(packed.size(), draft_.size() * 2 / 3);
   ASSERT_EQ(packer_.Take(packed), Content::kCopies);
   std::string again;
   ASSERT_TRUE(packer_.Pack(&again));
