@@ -148,9 +148,10 @@ absl::Status BlobFile::Finish(const RandomAccessFile& file,
   read.from_file = true;
   read.value = std::move(loading.value);
   // Only verified values enter the cache: later readers do not verify again.
-  if (options.fill_cache && options.verify_checksums && !read.bypasses_cache) {
-    source_->cache->Insert({.file = cache_key_, .offset = request.offset},
-                           read.value);
+  const BlockKey key = {.file = cache_key_, .offset = request.offset};
+  if (options.fill_cache && options.verify_checksums && !read.bypasses_cache &&
+      source_->cache->Admits(key)) {
+    source_->cache->Insert(key, read.value);
   }
   return absl::OkStatus();
 }

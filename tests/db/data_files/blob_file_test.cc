@@ -142,6 +142,21 @@ TEST_F(BlobFileTest, AFailedReadOfABatchLeavesTheOthersAndIsNotRemembered) {
   EXPECT_EQ(Text(Load(file_, second_)), values_[1]);
 }
 
+TEST_F(BlobFileTest, AFullCacheKeepsFewValuesThatAreReadOnlyOnce) {
+  constexpr size_t kValues = 8000;
+  source_->cache->SetCapacity(size_t{1} << 20);
+  const WrittenBlobs many =
+      Write(8, std::vector<std::string>(kValues, std::string(1000, 'v')),
+            Compression::None());
+  const BlobFile file(source_, many.info);
+  size_t kept = 0;
+  for (size_t i = 0; i < kValues; ++i) {
+    ASSERT_OK(Load(file, many.references[i]).status);
+    if (i >= kValues / 2 && IsCached(file, many.references[i])) ++kept;
+  }
+  EXPECT_LT(kept, kValues / 4);
+}
+
 TEST_F(BlobFileTest, OnlyVerifiedValuesEnterTheCache) {
   EXPECT_TRUE(
       absl::IsUnavailable(Load(file_, second_, {.cache_only = true}).status));
