@@ -142,7 +142,7 @@ TEST_F(BlobFileTest, AFailedReadOfABatchLeavesTheOthersAndIsNotRemembered) {
   EXPECT_EQ(Text(Load(file_, second_)), values_[1]);
 }
 
-TEST_F(BlobFileTest, AFullCacheKeepsFewValuesThatAreReadOnlyOnce) {
+TEST_F(BlobFileTest, AFullCacheKeepsMostValuesOnlyAtTheirSecondRead) {
   constexpr size_t kValues = 8000;
   source_->cache->SetCapacity(size_t{1} << 20);
   const WrittenBlobs many =
@@ -155,6 +155,11 @@ TEST_F(BlobFileTest, AFullCacheKeepsFewValuesThatAreReadOnlyOnce) {
     if (i >= kValues / 2 && IsCached(file, many.references[i])) ++kept;
   }
   EXPECT_LT(kept, kValues / 4);
+  for (size_t i = 0; i < 100; ++i) {
+    for (int read = 0; read < 2; ++read)
+      ASSERT_OK(Load(file, many.references[i]).status);
+    EXPECT_TRUE(IsCached(file, many.references[i])) << i;
+  }
 }
 
 TEST_F(BlobFileTest, OnlyVerifiedValuesEnterTheCache) {
