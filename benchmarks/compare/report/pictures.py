@@ -27,7 +27,7 @@ PLAIN_NAMES = {
 def finish(picture: Picture, summary: Json) -> str:
     rocksdb = "".join(f"RocksDB {facts['version']}; " for facts
                       in summary["engines"] if facts["engine"] == ANCHOR)
-    picture.paragraph(f"{rocksdb}{summary['machine']['cores']} processors; "
+    picture.paragraph(f"{rocksdb}{summary['machine']['cores']} CPUs; "
                       f"{summary['date'][:10]}.")
     return picture.svg()
 
@@ -65,18 +65,18 @@ def headline(summary: Json) -> str:
         kind = "debug" if summary["checks_on"] else summary["mode"]
         picture.paragraph(f"Do not quote this {kind} run.")
     draw_ratios(picture, "Whole workloads",
-                "Imitations of programs, by processor time with all "
+                "Models of applications, by CPU time including all "
                 "background work. Each is the geometric mean of its phases.",
                 summary["shape_means"], begins_with_mean=True)
     draw_ratios(picture, "Jobs of Java engines",
-                "By processor time without the JIT compiler, beside the "
+                "By CPU time without the JIT compiler, compared with the "
                 "RocksDB that each engine comes with.",
                 [{"name": job["workload"], "count": job["pairs"],
                   "least": job["min"], "median": job["median"],
                   "most": job["max"], "has_tuned_pair": True,
                   "disturbed": False} for job in summary["java_jobs"]])
     draw_ratios(picture, "Single operations",
-                "One thread, by the clock. Cached reads are of "
+                "One thread, by wall time. Cached reads are of "
                 f"{summary['read_keys']:,} keys; {summary['write_keys']:,} "
                 "are written.", summary["headline_cells"])
     picture.separator()
