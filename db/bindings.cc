@@ -52,6 +52,9 @@ absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   const auto end_logs = [&]() -> absl::Status {
     if (writes.logs().FirstEmpty() > writes.log_number())
       LISSOM_RETURN_IF_ERROR(deps.sealer.SealMemtables({}, /*more=*/false));
+    // This trims them, which a flush might otherwise do during the copy.
+    LISSOM_RETURN_IF_ERROR(
+        deps.LatchIfFailed(writes.SyncEndedLogs(writes.log_number())));
     LISSOM_RETURN_IF_ERROR(WriterOf(db)->RecordEmptyLogs());
     state = deps.versions.PinState().state;
     std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {

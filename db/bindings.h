@@ -78,8 +78,8 @@ struct NamedFiles {
   uint64_t min_log_number = 0;  // Logs with lower numbers are obsolete.
 };
 // While files are held, it switches to a new WAL if the current one has
-// records, and lists only the WALs that no later write changes. It may then
-// wait like a write. A copy may add the WALs of later calls.
+// records, and lists only WALs whose bytes and length are final. It may then
+// wait like a synced write. A copy may add the WALs of later calls.
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db);
 
 // See BindingOptions::holds_events. Throws no exception.

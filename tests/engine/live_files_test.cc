@@ -19,6 +19,7 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
+#include "util/random.h"
 
 namespace lissom::live_files_test {
 namespace {
@@ -137,6 +138,23 @@ TEST_F(LiveFilesTest, CopyOpensAfterAWriteToANewFamily) {
   ExpectInCopy(list, "before", ListLogs());
   const NamedFiles later = List();
   EXPECT_EQ(ListLogs(), later.logs);
+}
+
+// Programs often take the size of each listed file first, and copy that much.
+TEST_F(LiveFilesTest, AListedLogKeepsItsLengthWhenAFlushAdoptsIt) {
+  Random random(1);
+  for (int i = 0; i < 100; ++i) {
+    std::string value(4000, '\0');
+    for (char& byte : value) byte = static_cast<char>(random.Next());
+    ASSERT_OK(db_->Put({}, std::to_string(i), value));
+  }
+  ASSERT_OK(db_->Flush({.wait = false}));
+  const std::vector<std::string> logs = ListLogs();
+  ASSERT_FALSE(logs.empty());
+  const std::map<std::string, std::string> listed = Read(logs);
+  RunTasks();
+  ASSERT_EQ(db_->GetMetrics().automatic_blob_files, 1u);
+  EXPECT_TRUE(Read(logs) == listed);
 }
 
 TEST_F(LiveFilesTest, CopiesMayOverlap) {
