@@ -93,6 +93,8 @@ Features FeaturesOf(EntryKind kind) {
       return kExpiry;
     case EntryKind::kIngestMarker:
       return kIngestedTables;
+    case EntryKind::kLogData:
+      return kHasLogData;
     default:
       return 0;
   }

@@ -269,6 +269,7 @@ void WriteBatch::AddDelete(uint32_t family, std::string_view key) {
 void WriteBatch::PutLogData(std::string_view blob) {
   if (!BatchAccess::MakeRoom(*this, 0, 0, blob.size())) return;
   AppendEntryTag(&rep_, EntryKind::kLogData, 0, blob.size());
+  features_ |= kHasLogData;
   rep_.append(blob);
 }
 

@@ -101,7 +101,7 @@ struct RangeCompaction {
   }
 
   // Nothing says which keys the remains in such a file belong to. A thorough
-  // call takes all files, because an adopted WAL may also have log data.
+  // call takes all files, so that it leaves the tree that is fastest to scan.
   absl::Status EmptyAutomaticFiles() {
     const size_t min_size = keyspace_.CopyOfOptions().min_blob_size;
     const bool takes_all = is_thorough() || min_size == 0;

@@ -39,7 +39,7 @@ void WriteLogs::NoteValues(SequenceNumber first, std::string_view batch,
   // A check of the WAL needs each record in memory.
   constexpr size_t kMaxRecordBytes = size_t{64} << 20;
   const size_t bytes = batch.size() + large_value.size();
-  if (bytes > kMaxRecordBytes ||
+  if (has_log_data_ || bytes > kMaxRecordBytes ||
       bytes < CountInBatch(batch) * kMinAverageOfSeparated) {
     return;
   }
@@ -54,7 +54,7 @@ void WriteLogs::NoteValues(SequenceNumber first, std::string_view batch,
         values_->Add(sequence, begin + static_cast<uint64_t>(
                                            entry.value.data() - batch.data()));
       }
-      if (entry.kind != EntryKind::kLogData) ++sequence;
+      ++sequence;
       return false;
     });
   });
@@ -119,6 +119,7 @@ void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
   header_bytes_ = log_->size();
   marks_end_ = 0;
   values_.reset();
+  has_log_data_ = false;
   current_bytes_.store(log_->size(), std::memory_order_release);
   may_overlap_ = log_->MayAppendDuringSync();
 }

@@ -74,8 +74,14 @@ class WriteLogs {
     if (batch.size() + large_value.size() >= kMinAutomaticValue) [[unlikely]]
       NoteValues(first, batch, large_value);
   }
+  // The next record has log data. No flush may adopt this log, because only a
+  // CompactRange of the adopting column family would erase these bytes.
+  void NoteLogData() {
+    has_log_data_ = true;
+    values_.reset();
+  }
   // Returns where the large values of the current log are, or null if it has
-  // none. Requires: it gets no more records.
+  // none or has log data. Requires: it gets no more records.
   std::shared_ptr<const LoggedValues> TakeValues();
   // Appends the collected records to the current log, and counts the write.
   absl::Status Write();
@@ -157,6 +163,7 @@ class WriteLogs {
   SyncMark mark_;
   uint64_t skipped_ = 0;  // Sequences after the last record. For the leader.
   std::shared_ptr<LoggedValues> values_;   // Of log_, or null. For the leader.
+  bool has_log_data_ = false;              // In log_. For the leader.
   std::atomic<bool> has_new_mark_{false};  // Changes under mu_.
 
   // The size of log_, which only the leader sets. Release after an append,

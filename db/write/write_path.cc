@@ -68,7 +68,7 @@ WritePath::WritePath(const WritePathDeps& deps, Ref<Memtable> memtable,
       memtables_(deps_.owner, need_room_, std::move(memtable),
                  deps_.write_buffer_size),
       logs_(deps_.executor, deps_.lock, deps_.metrics, std::move(log)),
-      unnamed_features_(~deps_.features),
+      unnamed_features_(~(deps_.features | kHasLogData)),
       last_sequence_(last_sequence),
       max_wal_bytes_(deps_.max_wal_bytes),
       visible_(last_sequence),
@@ -125,6 +125,8 @@ inline absl::Status WritePath::BeginAppend(uint64_t count) {
 inline void WritePath::AddToLog(const WriteRequest& request) {
   request.first_sequence = last_sequence_ + 1;
   if (!request.disable_wal) {
+    if ((request.features & kHasLogData) != 0) [[unlikely]]
+      logs_.NoteLogData();
     logs_.Add(last_sequence_ + 1, request.batch, request.large_value);
     last_sequence_ += request.count;
     return;

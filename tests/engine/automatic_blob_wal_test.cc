@@ -23,7 +23,6 @@ TEST_F(AutomaticBlobTest, OtherEntriesOfABatchDoNotShiftItsValues) {
   Create();
   WriteBatch batch;
   for (int i = 0; i < 2 * kKeys; ++i) {
-    if (random_.OneIn(3)) batch.PutLogData("a note");
     batch.Put(Key(i), NewValue(i, kValueBytes + random_.Uniform(100)));
     if (i % 50 == 10) {
       batch.Delete(Key(i - 1));
@@ -50,6 +49,24 @@ TEST_F(AutomaticBlobTest, AWalWithARangeDeleteIsNotAdopted) {
   ASSERT_OK(db_->DeleteRange({}, Key(0), Key(1)));
   model_.erase(Key(0));
   EXPECT_EQ(Flush(), kCopied);
+  ExpectIntact();
+}
+
+// A CompactRange of another column family would not erase it from the file.
+TEST_F(AutomaticBlobTest, AWalWithLogDataIsNotAdopted) {
+  Create();
+  WriteBatch note;
+  note.PutLogData("a note");
+  for (const WriteBatch& batch : {note, *WriteBatch::FromData(note.data())}) {
+    ASSERT_OK(db_->Write({}, batch));
+    Put(0);
+    EXPECT_EQ(Flush(), kCopied);
+    Put(0);
+    ASSERT_OK(db_->Write({}, batch));
+    EXPECT_EQ(Flush(), kCopied);
+  }
+  Put(0);
+  EXPECT_EQ(Flush(), kAdopted);
   ExpectIntact();
 }
 
@@ -98,7 +115,6 @@ TEST_F(AutomaticBlobTest, TheValuesOfConcurrentWritersAreFoundInTheWal) {
   std::vector<WriteBatch> batches(kFollowers);
   int key = kKeys;
   for (WriteBatch& batch : batches) {
-    batch.PutLogData("a note");
     for (const size_t bytes : {3000u, 10u, 5000u}) {
       batch.Put(Key(key), NewValue(key, bytes));
       ++key;
