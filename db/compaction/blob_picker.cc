@@ -13,7 +13,8 @@
 // The user has not agreed to spend space on automatic files, so a family with
 // these is due at 15% dead bytes. All of them are emptied into the tables
 // once scans have paid for that (db/data_files/separation.h), or if the family
-// gets a compaction filter or a `ttl`.
+// gets a compaction filter or a `ttl`. Only a `ttl` does that without the space
+// for a second copy of the values.
 //
 // No state is kept between the plans: a file from which values have moved is
 // deader than before, so it is chosen again. Repeated plans come to an end,
@@ -62,11 +63,11 @@ std::set<uint64_t> StuckFiles(const PlanSearch& search) {
   return stuck;
 }
 
-// Returns the numbers of the deadest files, in that order. Together they free a
-// quarter of the dead bytes, and at least what rewriting all tables would cost.
-// None is deleted before its last value has moved, so the disk must have space
-// for all their live values.
+// Returns the numbers of the deadest files, in that order, until they have
+// `enough` dead bytes. None is deleted before its last value has moved, so the
+// disk must have space for all their live values.
 std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
+                                   uint64_t enough,
                                    const CompactionSpace& space,
                                    const std::set<uint64_t>& stuck) {
   const std::vector<BlobSet::Entry>& files = version.blobs().files();
@@ -79,8 +80,6 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
     }
   }
   std::sort(found.begin(), found.end());
-  const uint64_t enough =
-      std::max(version.blobs().dead_bytes() / 4, version.TableBytes());
   std::vector<uint64_t> taken;
   uint64_t dead = 0;
   uint64_t live = 0;
@@ -126,8 +125,11 @@ std::vector<uint64_t> FilesWithGarbage(const PlanSearch& search) {
       RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) > allowed;
   // Tables would free even a small share of the family now, if that is cheap.
   if (!is_due && !(is_automatic && search.space.shortage > 0)) return {};
+  // A quarter of the dead bytes, and at least what rewriting all tables costs.
+  const uint64_t enough =
+      std::max(version.blobs().dead_bytes() / 4, version.TableBytes());
   std::vector<uint64_t> files =
-      DeadestFiles(version, allowed, search.space, StuckFiles(search));
+      DeadestFiles(version, allowed, enough, search.space, StuckFiles(search));
   if (!is_due && !AreWorthEmptying(version, files)) files.clear();
   return files;
 }
@@ -141,7 +143,8 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
       !(NeedsValuesInTables(search.options()) ||
         blobs.separation().returns_values()) ||
       search.space.max_budget <
-          blobs.live_bytes() + search.conditions.left_by_reads) {
+          blobs.live_bytes() + search.conditions.left_by_reads ||
+      search.space.spare_under_limit < blobs.live_bytes()) {
     return files;
   }
   const std::set<uint64_t> stuck = StuckFiles(search);
@@ -150,6 +153,23 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
       files.push_back(entry.number);
   }
   return files;
+}
+
+// A `ttl` promises that deleted values leave the disk. So if not all values can
+// return at once, those of as many files as fit do, although each such group
+// rewrites most tables again.
+std::vector<uint64_t> FilesThatTtlEmpties(const PlanSearch& search) {
+  const BlobSet& blobs = search.version().blobs();
+  if (blobs.automatic_files() == 0 ||
+      search.options().ttl <= absl::ZeroDuration()) {
+    return {};
+  }
+  std::set<uint64_t> kept = StuckFiles(search);
+  for (const BlobSet::Entry& entry : blobs.files()) {
+    if (!entry.file->info().is_automatic()) kept.insert(entry.number);
+  }
+  return DeadestFiles(search.version(), /*least_ratio=*/-1,
+                      /*enough=*/UINT64_MAX, search.space, kept);
 }
 
 }  // namespace
@@ -165,6 +185,7 @@ bool IsBlobGarbageUrgent(const PlanSearch& search) {
 MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   std::vector<uint64_t> files = ReturningFiles(search);
+  if (files.empty()) files = FilesThatTtlEmpties(search);
   if (files.empty()) files = FilesWithGarbage(search);
   // Take a table of the first file, so that this one is freed first.
   std::set<uint64_t> tried;

@@ -120,6 +120,9 @@ SpaceBudget BudgetOf(const SpaceSizes& sizes) {
     available = std::min(available, sizes.limit);
     budget.target_budget =
         std::min(budget.target_budget, Excess(sizes.limit, used));
+    budget.spare_under_limit = Excess(
+        static_cast<uint64_t>(kShortFrom * static_cast<double>(sizes.limit)),
+        used);
     budget.shortage = std::clamp(Pressure(used, kShortFrom, sizes.limit),
                                  budget.shortage, 1.0);
   }
@@ -164,17 +167,12 @@ SpaceFit FitOf(const SpaceSizes& sizes, const SpaceDemand& demand) {
 }
 
 uint64_t SpaceForKeptLogs(const SpaceSizes& sizes, uint64_t kept) {
-  uint64_t space = UINT64_MAX;
-  if (sizes.free < UINT64_MAX - kept) {
-    // Half of what the disk has beyond the needs of the database.
-    space = Excess(sizes.free + kept, kBesideKeptLogs.Of(sizes.tables) +
-                                          BudgetOf(sizes).reserve()) /
-            2;
-  }
-  if (sizes.limit == 0) return space;
-  const auto roomy =
-      static_cast<uint64_t>(kShortFrom * static_cast<double>(sizes.limit));
-  return std::min(space, Excess(roomy, sizes.tables + sizes.logs));
+  const SpaceBudget budget = BudgetOf(sizes);
+  if (sizes.free >= UINT64_MAX - kept) return budget.spare_under_limit;
+  // Half of what the disk has beyond the needs of the database.
+  const uint64_t needed = kBesideKeptLogs.Of(sizes.tables) + budget.reserve();
+  return std::min(Excess(sizes.free + kept, needed) / 2,
+                  budget.spare_under_limit);
 }
 
 double LimitPressure(const SpaceSizes& sizes) {

@@ -67,6 +67,7 @@ struct SpaceBudget {
   uint64_t target_budget = UINT64_MAX;
   uint64_t max_budget = UINT64_MAX;
   double shortage = 0;
+  uint64_t spare_under_limit = UINT64_MAX;
   uint64_t max_table_bytes = 0;  // So that their steps are small.
   // A step counts with at most this, so that one huge table stops no puts.
   uint64_t max_step = 0;

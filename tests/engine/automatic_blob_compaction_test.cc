@@ -117,13 +117,7 @@ TEST_F(AutomaticBlobTest, AnIdleDatabaseFreesOneFileThatIsMostlyDead) {
 }
 
 TEST_F(AutomaticBlobTest, WithLittleSpaceCompactRangeWritesEachValueOnce) {
-  constexpr int kFiles = 24;
-  Create();
-  for (int file = 0; file < kFiles; ++file) {
-    for (int i = 0; i < kKeys; ++i) Put(i * kFiles + file, 1);
-    Settle();
-  }
-  const uint64_t bytes = db_->GetMetrics().blob_file_bytes;
+  const uint64_t bytes = LoadInterleaved(24);
   disk_->set_capacity(disk_->used() + bytes / 4);
   const uint64_t before = faults_->bytes_appended(IoContext::Kind::kTable);
   ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
@@ -159,6 +153,51 @@ TEST_F(AutomaticBlobTest, ValuesReturnWhenTheFamilyGetsATtl) {
   ASSERT_OK(db_->WaitForIdle());
   EXPECT_EQ(AutomaticFiles(), 0u);
   ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, ATtlErasesDeletedValuesWithoutSpaceForAllValues) {
+  options_.disable_auto_compactions = false;
+  clock_->Advance(absl::Hours(1));  // A table from the time 0 has no age.
+  for (const bool is_limit : {false, true}) {
+    options_.max_space_bytes = 0;
+    const uint64_t bytes = LoadInterleaved(24);
+    if (is_limit) {
+      options_.max_space_bytes = bytes + bytes / 2;
+      Reopen();
+    } else {
+      disk_->set_capacity(disk_->used() + bytes / 2);
+    }
+    const uint64_t before = faults_->bytes_appended(IoContext::Kind::kTable);
+    const std::string deleted = model_[Key(7)].substr(0, 32);
+    ASSERT_OK(db_->SetOptions({{"ttl", "1s"}}));
+    Delete(7);
+    Settle();
+    clock_->Advance(absl::Seconds(5));
+    while (executor_->RunOne()) {
+    }
+    EXPECT_EQ(AutomaticFiles(), 0u) << is_limit;
+    for (const std::string& path : memory_->Files()) {
+      EXPECT_EQ(memory_->GetBytes(path)->find(deleted), std::string::npos)
+          << path << " " << is_limit;
+    }
+    EXPECT_LT(faults_->bytes_appended(IoContext::Kind::kTable) - before,
+              4 * bytes);
+    ExpectIntact();
+  }
+}
+
+TEST_F(AutomaticBlobTest, ScansBringValuesBackOnlyIfTheyFitUnderTheLimit) {
+  options_.disable_auto_compactions = false;
+  for (const uint64_t percent : {220u, 300u}) {
+    options_.max_space_bytes = 0;
+    options_.max_space_bytes = LoadInterleaved(8, 1250) * percent / 100;
+    Reopen();
+    for (int scans = 0; scans < 100 && AutomaticFiles() > 0; ++scans) {
+      EXPECT_TRUE(ContentOf(*db_, {.fill_cache = false}) == model_);
+      EXPECT_OK(db_->WaitForIdle());
+    }
+    EXPECT_EQ(AutomaticFiles(), percent == 220 ? 8u : 0u) << percent;
+  }
 }
 
 TEST_F(AutomaticBlobTest, RepeatedScansBringValuesBackIntoTablesOnce) {

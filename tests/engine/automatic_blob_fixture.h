@@ -205,6 +205,18 @@ class AutomaticBlobTest : public testing::Test {
     EXPECT_TRUE(ContentOf(*db_) == model_);
   }
 
+  // Begins with `files` automatic files, each of which has keys from the whole
+  // range, and returns their bytes.
+  uint64_t LoadInterleaved(int files, size_t value_bytes = kValueBytes) {
+    Create();
+    for (int file = 0; file < files; ++file) {
+      const auto keys = static_cast<int>(kKeys * kValueBytes / value_bytes);
+      for (int i = 0; i < keys; ++i) Put(i * files + file, 1, value_bytes);
+      Settle();
+    }
+    return db_->GetMetrics().blob_file_bytes;
+  }
+
   // Loads new keys in a scattered order with `files` flushes, and returns the
   // bytes that were written to all files for each byte of a value.
   double WriteAmplificationOfLoad(int files) {
