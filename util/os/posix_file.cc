@@ -186,6 +186,7 @@ class PosixWritableFile final : public WritableFile {
       return AppendOne(pieces[0]);
     }
     size_ += pieces[0].size();
+    size_limit_ = 0;  // A lower limit does not stop a window, so read it again.
     return absl::OkStatus();
   }
 

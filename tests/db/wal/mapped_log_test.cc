@@ -211,6 +211,22 @@ TEST_P(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
   EXPECT_GE(Found(*Open("db")), acknowledged);
 }
 
+TEST_P(MappedLog, ALimitOnFileSizesInsideTheWindowCausesNoSignal) {
+  const auto write_until_full = [&] {
+    CreateFile();
+    if (!file_->Allocate(kSpace, kWal).ok()) return 1;
+    Append(0, 800);
+    const rlimit limit = {.rlim_cur = appended_.size() + 1,
+                          .rlim_max = appended_.size() + 1};
+    if (!IsMapped() || ::setrlimit(RLIMIT_FSIZE, &limit) != 0) return 2;
+    const std::string_view piece = "a record";
+    while (file_->Append({&piece, 1}, kWal).ok()) {
+    }
+    return 0;
+  };
+  EXPECT_EQ(InChild(write_until_full), 0);
+}
+
 TEST_P(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   const std::unique_ptr<DB> db = Open("db");
   const auto follower = DB::OpenReadOnly(options_, Path("db")).value();
