@@ -13,8 +13,8 @@
 // The user has not agreed to spend space on automatic files, so a family with
 // these is due at 15% dead bytes. All of them are emptied into the tables
 // once scans have paid for that (db/data_files/separation.h), or if the family
-// gets a compaction filter or a `ttl`. Only a `ttl` does that without the space
-// for a second copy of the values.
+// gets a compaction filter or a `ttl`. That needs space for a second copy of
+// the values.
 //
 // No state is kept between the plans: a file from which values have moved is
 // deader than before, so it is chosen again. Repeated plans come to an end,
@@ -156,8 +156,8 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
 }
 
 // A `ttl` promises that deleted values leave the disk. So if not all values can
-// return at once, those of as many files as fit do, although each such group
-// rewrites most tables again.
+// return at once, the files that may have such remains are emptied in groups
+// that fit, although each group rewrites most tables again.
 std::vector<uint64_t> FilesThatTtlEmpties(const PlanSearch& search) {
   const BlobSet& blobs = search.version().blobs();
   if (blobs.automatic_files() == 0 ||
@@ -166,7 +166,8 @@ std::vector<uint64_t> FilesThatTtlEmpties(const PlanSearch& search) {
   }
   std::set<uint64_t> kept = StuckFiles(search);
   for (const BlobSet::Entry& entry : blobs.files()) {
-    if (!entry.file->info().is_automatic()) kept.insert(entry.number);
+    if (!entry.file->info().is_automatic() || !entry.may_have_remains())
+      kept.insert(entry.number);
   }
   return DeadestFiles(search.version(), /*least_ratio=*/-1,
                       /*enough=*/UINT64_MAX, search.space, kept);

@@ -170,12 +170,14 @@ TEST_F(AutomaticBlobTest, ATtlErasesDeletedValuesWithoutSpaceForAllValues) {
     const uint64_t before = faults_->bytes_appended(IoContext::Kind::kTable);
     const std::string deleted = model_[Key(7)].substr(0, 32);
     ASSERT_OK(db_->SetOptions({{"ttl", "1s"}}));
-    Delete(7);
+    Settle();
+    EXPECT_EQ(AutomaticFiles(), 24u);  // None has anything to erase.
+    for (int i = 7; i < 27; ++i) Delete(i);
     Settle();
     clock_->Advance(absl::Seconds(5));
     while (executor_->RunOne()) {
     }
-    EXPECT_EQ(AutomaticFiles(), 0u) << is_limit;
+    EXPECT_EQ(AutomaticFiles(), 4u) << is_limit;
     for (const std::string& path : memory_->Files()) {
       EXPECT_EQ(memory_->GetBytes(path)->find(deleted), std::string::npos)
           << path << " " << is_limit;
