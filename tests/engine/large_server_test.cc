@@ -2,7 +2,6 @@
 #include <atomic>
 #include <cerrno>
 #include <functional>
-#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -14,6 +13,7 @@
 #include "lissom/compaction_filter.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
+#include "tests/support/latch.h"
 #include "util/os/processors.h"
 #include "util/threads/sync_point.h"
 
@@ -32,7 +32,7 @@ class LargeServerTest : public testing::Test {
   }
 
   // Family i gets a key, and then a flush without a wait.
-  void SealFamilies(const std::latch& first_begun) {
+  void SealFamilies(const Latch& first_begun) {
     options_.max_background_jobs = 32;
     db_ = Create(options_);
     std::vector<ColumnFamily> families(kFamilies);
@@ -54,9 +54,9 @@ class LargeServerTest : public testing::Test {
 TEST_F(LargeServerTest, FamiliesAreFlushedSideBySideAndRecoverAsAPrefix) {
   options_.executor = nullptr;
   std::atomic<int> begun = 0;
-  std::latch all_sealed(1);
-  std::latch others_begun(kFamilies - 1);
-  std::latch first_begun(1);
+  Latch all_sealed(1);
+  Latch others_begun(kFamilies - 1);
+  Latch first_begun(1);
   SyncPoints::Set("FlushManager:Writes", [&] {
     if (begun++ > 0) return others_begun.arrive_and_wait();
     first_begun.count_down();
@@ -93,8 +93,8 @@ TEST_F(LargeServerTest, OneFailedFlushAmongSeveralLosesNothingAndLeavesNoFile) {
                                       .skip = 4,
                                       .error_number = EACCES});
   std::atomic<int> begun = 0;
-  std::latch all_sealed(1);
-  std::latch first_begun(1);
+  Latch all_sealed(1);
+  Latch first_begun(1);
   SyncPoints::Set("FlushManager:Writes", [&] {
     if (begun++ == 0) first_begun.count_down();
     all_sealed.wait();
@@ -214,7 +214,7 @@ TEST_F(LargeServerTest, ACommitWakesOnlyItsOwnWritersAndTheNextLeader) {
   options_.write_buffer_size = 64 << 20;
   db_ = Create(options_);
   std::atomic<int> looks = 0;
-  std::latch queued(kWriters);
+  Latch queued(kWriters);
   std::atomic<int> joined = 0;
   SyncPoints::Set("WritePath:Joined", [&] {
     if (joined++ < kWriters) queued.count_down();

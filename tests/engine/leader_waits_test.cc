@@ -3,7 +3,6 @@
 // no_slowdown or a timeout do not wait for.
 #include <atomic>
 #include <functional>
-#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -19,6 +18,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/latch.h"
 #include "tests/support/test_env.h"
 #include "util/threads/sync_point.h"
 
@@ -125,8 +125,8 @@ class LeaderWaits : public testing::Test {
       std::make_shared<FaultInjectionFileSystem>(
           std::make_shared<MemoryFileSystem>());
   std::atomic<bool> holds_{false};
-  std::latch held_{1};
-  std::latch released_{1};
+  Latch held_{1};
+  Latch released_{1};
   bool is_released_ = false;
   std::atomic<bool> waits_{false};
   std::unique_ptr<DB> db_;

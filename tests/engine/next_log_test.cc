@@ -2,7 +2,6 @@
 // waits for its syncs; and by the writer, where that has not come to be.
 #include <algorithm>
 #include <cerrno>
-#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -16,6 +15,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/hooked_executor.h"
+#include "tests/support/latch.h"
 #include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -300,7 +300,7 @@ TEST_F(NextLog, AWriterThatWaitsForItMayRunTheTaskThatResumes) {
   run_all();
   WriteUntilSealed();
 
-  std::latch begun(1), go_on(1);
+  Latch begun(1), go_on(1);
   const uint64_t fault = files_->Arm({.op = FileOp::kSyncDirectory,
                                       .kind = IoContext::Kind::kDirectory,
                                       .error_number = ENOSPC,

@@ -5,7 +5,6 @@
 #include <atomic>
 #include <cerrno>
 #include <functional>
-#include <latch>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -24,6 +23,7 @@
 #include "tests/support/expect_ok.h"
 #include "tests/support/history.h"
 #include "tests/support/hooked_executor.h"
+#include "tests/support/latch.h"
 #include "tests/support/manual_clock.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
@@ -343,7 +343,7 @@ TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnLeader) {
 TEST_F(ResumeCase, ATryByItselfDoesNotWaitForItsOwnWriter) {
   ASSERT_OK(db_->Put({}, "a", "1"));
   ASSERT_OK(db_->Flush({.wait = false}));
-  std::latch leading(1), go_on(1);
+  Latch leading(1), go_on(1);
   files_->Arm({.op = FileOp::kSync,
                .kind = Kind::kWal,
                .on_hit = [&](const std::string&) {
@@ -522,7 +522,7 @@ TEST_F(ResumeCase, AFlushThatRunsIsWaitedFor) {
 // the queue.
 TEST_F(ResumeCase, ATryByItselfDoesNotWaitForALeaderThatWaits) {
   FailALogAppend(EIO);
-  std::latch waiting(1), go_on(1);
+  Latch waiting(1), go_on(1);
   std::thread writer;
   bool leaves = false;
   SyncPoints::Set("ErrorHandler:QueuesToResume", [&] {

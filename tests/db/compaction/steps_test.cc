@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <cstdio>
 #include <functional>
-#include <latch>
 #include <map>
 #include <memory>
 #include <stop_token>
@@ -28,6 +27,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/interrupted_compactions.h"
+#include "tests/support/latch.h"
 #include "tests/support/open_db.h"
 #include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
@@ -275,8 +275,8 @@ TEST_F(Steps, CloseKeepsTheWorkAndTheNextOpenContinuesIt) {
   Options threaded = options_;
   threaded.executor = nullptr;
   threaded.info_log = log;
-  std::latch is_halfway(1);
-  std::latch is_open(1);
+  Latch is_halfway(1);
+  Latch is_open(1);
   trigger_->at = keys_ / 4;
   trigger_->action = [&] {
     is_open.wait();

@@ -1,7 +1,6 @@
 #include "db/jobs/flush_manager.h"
 
 #include <cstddef>
-#include <latch>
 #include <thread>
 #include <vector>
 
@@ -10,6 +9,7 @@
 #include "gtest/gtest.h"
 #include "tests/support/db_parts.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/latch.h"
 #include "util/threads/epoch.h"
 
 namespace lissom::flush_manager_test {
@@ -40,8 +40,8 @@ TEST(FlushManager, FreesTheMemtableSoonAfterASuspendedReadHasEnded) {
   ASSERT_OK(db.Put("a", "1"));
   const Ref<const Memtable> memtable = db.writes->memtable();
   ASSERT_OK(db.Seal());
-  std::latch has_begun(1);
-  std::latch may_end(1);
+  Latch has_begun(1);
+  Latch may_end(1);
   std::thread reader([&] {
     const EpochGuard guard;
     has_begun.count_down();

@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <atomic>
 #include <barrier>
-#include <latch>
 #include <map>
 #include <memory>
 #include <new>
@@ -18,6 +17,7 @@
 #include "db/memtable/entry_list.h"
 #include "gtest/gtest.h"
 #include "tests/db/memtable/key_shapes.h"
+#include "tests/support/latch.h"
 #include "tests/support/test_env.h"
 #include "util/memory/arena.h"
 #include "util/random.h"
@@ -443,7 +443,7 @@ TEST_P(EntryListTest, AWriterSleepsWhileTheHolderOfItsLeafIsSuspended) {
   const Arena::Ref first = write("b");
   const Arena::Ref second = write("a");
   Mutex shared;
-  std::latch locked(1);
+  Latch locked(1);
   std::atomic<bool> has_slept{false};
   SyncPoints::Set("LetOthersRun:Sleeps", [&] { has_slept = true; });
   SyncPoints::Set("EntryList:LeafLocked", [&] {

@@ -4,7 +4,6 @@
 
 #include <cstdio>
 #include <functional>
-#include <latch>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +17,7 @@
 #include "lissom/transaction.h"
 #include "tests/support/expect_ok.h"
 #include "tests/support/in_child.h"
+#include "tests/support/latch.h"
 #include "tests/support/mapping_limit.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/temporary_directory.h"
@@ -97,7 +97,7 @@ TEST_F(MemoryLimits, ManyThreadsFitIntoASmallAddressSpace) {
     constexpr int kWriters = 16;
     LimitMappings(RLIMIT_AS, 512 * kMiB);
     Open();
-    std::latch have_written(kWriters);
+    Latch have_written(kWriters);
     std::vector<std::jthread> writers(kWriters);
     for (int i = 0; i < kWriters; ++i) {
       writers[i] = std::jthread([&, i] {
@@ -117,8 +117,8 @@ TEST_F(MemoryLimits, CallsSucceedWhenMallocHasAllTheAddressSpace) {
     Open();
     Write(kWriters, 8 * kMiB);
     ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
-    std::latch have_arenas(kWriters);
-    std::latch is_limited(1);
+    Latch have_arenas(kWriters);
+    Latch is_limited(1);
     std::vector<std::jthread> writers(kWriters);
     for (int i = 0; i < kWriters; ++i) {
       writers[i] = std::jthread([&, i] {

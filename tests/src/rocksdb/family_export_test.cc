@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <fstream>
 #include <functional>
-#include <latch>
 #include <memory>
 #include <set>
 #include <string>
@@ -20,6 +19,7 @@
 #include "src/rocksdb/open/write_times.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/src/rocksdb/import_metadata.h"
+#include "tests/support/latch.h"
 #include "util/coding.h"
 #include "util/hash.h"
 #include "util/threads/sync_point.h"
@@ -573,7 +573,7 @@ TEST_F(CCompactFiles, CanBeCanceledWhileItRuns) {
   const auto canceled = Owned(rocksdb_compaction_options_canceled_create(),
                               rocksdb_compaction_options_canceled_destroy);
   rocksdb_compaction_options_set_canceled(how_.get(), canceled.get());
-  std::latch stopped(1);
+  Latch stopped(1);
   SyncPoints::Set("CancelWatcher:Stopped", [&] { stopped.count_down(); });
   RemovesValue removes = [&](std::string_view) {
     rocksdb_compaction_options_canceled_set(canceled.get(), 1);

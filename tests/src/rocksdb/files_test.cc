@@ -2,7 +2,6 @@
 #include <chrono>
 #include <cstdint>
 #include <filesystem>
-#include <latch>
 #include <map>
 #include <set>
 #include <string>
@@ -13,6 +12,7 @@
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 #include "tests/src/rocksdb/c_fixture.h"
+#include "tests/support/latch.h"
 
 namespace lissom::files_test {
 namespace {
@@ -324,11 +324,11 @@ TEST_F(CFiles, AFileManagerCountsHeldFilesButRefusesNoWriteForThem) {
 }
 
 TEST_F(CFiles, TheWaitForCompactionsEndsWithItsTimeout) {
-  std::latch may_go_on(1);
+  Latch may_go_on(1);
   const auto block = [](void* latch, int, const char*, size_t, const char*,
                         size_t, char**, size_t*,
                         unsigned char*) -> unsigned char {
-    static_cast<std::latch*>(latch)->wait();
+    static_cast<Latch*>(latch)->wait();
     return 0;
   };
   const auto filter =

@@ -6,7 +6,6 @@
 #include <filesystem>
 #include <functional>
 #include <future>
-#include <latch>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -19,6 +18,7 @@
 #include "lissom/testing/fault_injection_file_system.h"
 #include "src/rocksdb/open/database.h"
 #include "tests/src/rocksdb/c_fixture.h"
+#include "tests/support/latch.h"
 #include "util/threads/sync_point.h"
 
 namespace lissom::listener_test {
@@ -26,7 +26,7 @@ namespace {
 
 // libstdc++ 16 may end a wait in compiled code, where the thread sanitizer does
 // not see that the wait orders the threads. It does see the load in try_wait.
-void Await(const std::latch& latch) {
+void Await(const Latch& latch) {
   latch.wait();
   EXPECT_TRUE(latch.try_wait());
 }
@@ -170,7 +170,7 @@ TEST_F(CListener, HearsOfAnIngestedFile) {
 }
 
 TEST_F(CListener, MayWriteAndFlush) {
-  std::latch done(2);
+  Latch done(2);
   after_flush_ = [&, is_first = true](rocksdb_t* db) mutable {
     EXPECT_EQ(db, db_);
     if (std::exchange(is_first, false)) {
@@ -186,7 +186,7 @@ TEST_F(CListener, MayWriteAndFlush) {
 }
 
 TEST_F(CListener, MayWaitForTheCallerOfAFlushAndWriteDuringTheClose) {
-  std::latch flushed(1);
+  Latch flushed(1);
   after_flush_ = [&](rocksdb_t* db) {
     Await(flushed);
     while (ErrorOf(rocksdb_put, db, write_, "b", 1u, "", 0u).empty()) {
@@ -221,14 +221,13 @@ TEST_F(CListener, HearsOfStallsWhoseTimeIsInTheStatistics) {
 
 TEST_F(CListener, HearsOfTheStallsOfEachFamily) {
   // A value is the number of its family, whose compactions wait for its latch.
-  std::array<std::latch, 3> released = {std::latch(0), std::latch(1),
-                                        std::latch(1)};
+  std::array<Latch, 3> released = {Latch(0), Latch(1), Latch(1)};
   const auto filter =
       Owned(rocksdb_compactionfilter_create(
                 released.data(), c_helpers::Keep,
                 [](void* latches, int, const char*, size_t, const char* value,
                    size_t, char**, size_t*, unsigned char*) -> unsigned char {
-                  Await(static_cast<std::latch*>(latches)[value[0] - '0']);
+                  Await(static_cast<Latch*>(latches)[value[0] - '0']);
                   return 0;
                 },
                 c_helpers::Name),
@@ -286,8 +285,8 @@ TEST_F(CListener, CanResetTheErrorOfAFlush) {
   const auto faulty =
       std::make_shared<FaultInjectionFileSystem>(options_->files);
   options_->files = faulty;
-  std::latch flush_has_failed(1);
-  std::latch is_reset(1);
+  Latch flush_has_failed(1);
+  Latch is_reset(1);
   after_error_ = [&](rocksdb_status_ptr_t* error) {
     Await(flush_has_failed);
     faulty->DisarmAll();
@@ -318,8 +317,8 @@ TEST_F(CListener, HearsOfWorkDuringTheOpenOnAnotherThread) {
     ASSERT_EQ(Flush(), "");
   }
   rocksdb_options_set_disable_auto_compactions(options_, 0);
-  std::latch is_open(1);
-  std::latch is_heard(1);
+  Latch is_open(1);
+  Latch is_heard(1);
   std::once_flag once;
   before_compaction_ = [&](rocksdb_t* db) {
     Await(is_open);
@@ -337,7 +336,7 @@ TEST_F(CListener, HearsOfWorkDuringTheOpenOnAnotherThread) {
 }
 
 TEST_F(CListener, HearsNothingAfterItHasClosedTheDatabase) {
-  std::latch has_returned(1);
+  Latch has_returned(1);
   std::promise<void> has_ended;
   const std::future<void> end = has_ended.get_future();
   after_flush_ = [&](rocksdb_t*) {

@@ -1,7 +1,6 @@
 // The numbers of threads of an environment, and of a database's jobs.
 #include <atomic>
 #include <cstddef>
-#include <latch>
 #include <memory>
 #include <string>
 #include <thread>
@@ -13,6 +12,7 @@
 #include "src/rocksdb/options/translate_options.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/latch.h"
 #include "util/os/default_pool.h"
 #include "util/os/processors.h"
 
@@ -21,7 +21,7 @@ namespace {
 
 // Returns when so many tasks of different databases have run at once.
 void RunAtOnce(Executor::Priority priority, int count) {
-  std::latch begun(count);
+  Latch begun(count);
   std::vector<std::shared_ptr<Executor>> all(static_cast<size_t>(count));
   for (auto& executor : all) {
     executor = JoinDefaultPool(2, {});

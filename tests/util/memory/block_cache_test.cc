@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <latch>
 #include <map>
 #include <memory>
 #include <string>
@@ -10,6 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/latch.h"
 #include "tests/support/test_env.h"
 #include "util/memory/chunk_pool.h"
 #include "util/memory/mapping.h"
@@ -353,7 +353,7 @@ TEST_F(BlockCacheMisses, CostLittleWithFewAndWithManyThreads) {
   for (const int count : {2, 64}) {
     SCOPED_TRACE(count);
     // A thread's epoch slot remains after the thread has ended.
-    std::latch have_slots(count);
+    Latch have_slots(count);
     std::vector<std::thread> threads(static_cast<size_t>(count));
     for (std::thread& thread : threads) {
       thread = std::thread([&have_slots] {

@@ -11,7 +11,6 @@
 #include <cstring>
 #include <filesystem>
 #include <fstream>
-#include <latch>
 #include <string>
 #include <thread>
 #include <utility>
@@ -19,6 +18,7 @@
 
 #include "gtest/gtest.h"
 #include "tests/support/in_child.h"
+#include "tests/support/latch.h"
 #include "tests/support/mapping_limit.h"
 #include "tests/support/test_env.h"
 #include "tests/support/this_system.h"
@@ -407,7 +407,7 @@ TEST_F(BlockMemoryTest, AForkedChildFreesWithoutWaitingForTheParentsThreads) {
   for (void*& object : objects) {
     object = memory_->Allocate(BlockMemory::kMaxDenseBytes);
   }
-  std::latch locked(1), forked(1);
+  Latch locked(1), forked(1);
   SyncPoints::Set("BlockMemory:MapSlab", [&] {
     locked.count_down();
     forked.wait();

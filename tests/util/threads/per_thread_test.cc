@@ -1,12 +1,12 @@
 #include "util/threads/per_thread.h"
 
 #include <functional>
-#include <latch>
 #include <memory>
 #include <thread>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/latch.h"
 
 namespace lissom::per_thread_test {
 namespace {
@@ -15,7 +15,7 @@ constexpr int kThreads =
     50;  // So some share a slot, unless there are many CPUs.
 
 void OnAllThreads(const std::function<void(int)>& work) {
-  std::latch have_slots(kThreads);
+  Latch have_slots(kThreads);
   std::vector<std::jthread> threads(kThreads);
   for (int i = 0; std::jthread & thread : threads) {
     thread = std::jthread([&, number = i++] {

@@ -5,11 +5,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <latch>
 #include <thread>
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/latch.h"
 #include "util/threads/per_thread.h"
 #include "util/threads/striped_counter.h"
 
@@ -27,7 +27,7 @@ TEST(ThreadSlot, AsManyThreadsAsCpusCountWithoutSharing) {
   StripedCounters<1> counters;
   SpreadCount begun;
   std::atomic<uint32_t> exclusive{0};
-  std::latch have_counted(kThreads);
+  Latch have_counted(kThreads);
   std::vector<std::thread> threads(kThreads);
   for (std::thread& thread : threads) {
     thread = std::thread([&] {
