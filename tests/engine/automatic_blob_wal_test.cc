@@ -65,6 +65,13 @@ TEST_F(AutomaticBlobTest, AWalWithLogDataIsNotAdopted) {
     ASSERT_OK(db_->Write({}, batch));
     EXPECT_EQ(Flush(), kCopied);
   }
+  WriteBatch mixed;
+  for (int i = kKeys; i < 2 * kKeys; ++i) {
+    if (i == kKeys + 10) mixed.Append(note);
+    mixed.Put(Key(i), NewValue(i));
+  }
+  ASSERT_OK(db_->Write({}, mixed));
+  EXPECT_EQ(Flush(), kCopied);
   Put(0);
   EXPECT_EQ(Flush(), kAdopted);
   ExpectIntact();
