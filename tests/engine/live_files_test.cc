@@ -17,6 +17,7 @@
 #include "lissom/testing/memory_file_system.h"
 #include "lissom/update_iterator.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/records.h"
 #include "tests/support/simulated_executor.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
@@ -144,8 +145,7 @@ TEST_F(LiveFilesTest, CopyOpensAfterAWriteToANewFamily) {
 TEST_F(LiveFilesTest, AListedLogKeepsItsLengthWhenAFlushAdoptsIt) {
   Random random(1);
   for (int i = 0; i < 100; ++i) {
-    std::string value(4000, '\0');
-    for (char& byte : value) byte = static_cast<char>(random.Next());
+    const std::string value = IncompressibleBytes(random, 4000);
     ASSERT_OK(db_->Put({}, std::to_string(i), value));
   }
   ASSERT_OK(db_->Flush({.wait = false}));
