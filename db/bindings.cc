@@ -52,7 +52,8 @@ absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   const auto end_logs = [&]() -> absl::Status {
     if (writes.logs().FirstEmpty() > writes.log_number())
       LISSOM_RETURN_IF_ERROR(deps.sealer.SealMemtables({}, /*more=*/false));
-    // This trims them, which a flush might otherwise do during the copy.
+    // This also trims the ended WALs. Otherwise a flush could shorten one while
+    // the program copies it.
     LISSOM_RETURN_IF_ERROR(
         deps.LatchIfFailed(writes.SyncEndedLogs(writes.log_number())));
     LISSOM_RETURN_IF_ERROR(WriterOf(db)->RecordEmptyLogs());

@@ -125,7 +125,8 @@ std::vector<uint64_t> FilesWithGarbage(const PlanSearch& search) {
       RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) > allowed;
   // Tables would free even a small share of the family now, if that is cheap.
   if (!is_due && !(is_automatic && search.space.shortage > 0)) return {};
-  // A quarter of the dead bytes, and at least what rewriting all tables costs.
+  // Together the files must free a quarter of the dead bytes, and at least what
+  // rewriting all tables would cost.
   const uint64_t enough =
       std::max(version.blobs().dead_bytes() / 4, version.TableBytes());
   std::vector<uint64_t> files =
@@ -156,7 +157,7 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
 }
 
 // A `ttl` promises that deleted values leave the disk. So if not all values can
-// return at once, the files that may have such remains are emptied in groups
+// return at once, the files that may have deleted data are emptied in groups
 // that fit, although each group rewrites most tables again.
 std::vector<uint64_t> FilesThatTtlEmpties(const PlanSearch& search) {
   const BlobSet& blobs = search.version().blobs();

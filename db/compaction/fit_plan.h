@@ -38,7 +38,7 @@ struct CompactionSpace {
   // The part of `max_budget` that is reserved for plans that MayBorrow.
   uint64_t lendable = 0;
   uint64_t max_table_bytes = UINT64_MAX;  // See TargetWithin.
-  // So many more bytes fit before max_space_bytes makes space short.
+  // The bytes that can be added before 75% of max_space_bytes is in use.
   uint64_t spare_under_limit = UINT64_MAX;
 };
 

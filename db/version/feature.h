@@ -45,7 +45,8 @@ void ForEachFeature(Features features, Visit visit) {
 // manifest does not name the family's merge operator yet. The leader names it
 // in the same way as a feature.
 inline constexpr Features kNewMergeOperator = Features{1} << 31;
-// Not a feature either, and never named: the batch has log data.
+// The batch has log data, so no flush may adopt its WAL. This is not a feature
+// of the database either, and the manifest never names it.
 inline constexpr Features kHasLogData = Features{1} << 30;
 
 }  // namespace lissom

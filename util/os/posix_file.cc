@@ -186,7 +186,9 @@ class PosixWritableFile final : public WritableFile {
       return AppendOne(pieces[0]);
     }
     size_ += pieces[0].size();
-    size_limit_ = 0;  // A lower limit does not stop a window, so read it again.
+    // The window may have passed a limit on file sizes that was lowered
+    // meanwhile, so the next write must read that limit again.
+    size_limit_ = 0;
     return absl::OkStatus();
   }
 
