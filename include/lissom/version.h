@@ -17,7 +17,7 @@
 // The major version. The build reads this definition and the next two.
 #define LISSOM_VERSION_MAJOR 0
 // The minor version.
-#define LISSOM_VERSION_MINOR 8
+#define LISSOM_VERSION_MINOR 9
 // The patch version.
 #define LISSOM_VERSION_PATCH 0
 

@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.lissom</groupId>
   <artifactId>lissom-rocksdbjni</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <name>lissom for Java</name>
   <description>The classes of org.rocksdb on lissom, to be used in place of rocksdbjni.</description>
   <url>${lissom.url}</url>

@@ -27,7 +27,7 @@
     <dependency>
       <groupId>io.lissom</groupId>
       <artifactId>lissom-rocksdbjni</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0</version>
     </dependency>
 
     <!-- The demo also needs the broker and a logger. -->
