@@ -32,7 +32,7 @@ const std::vector<Door>& Doors() {
       {"files: go through FileSystem",
        {"posix_descriptor.cc", "posix_file.cc", "posix_file_lock.cc",
         "posix_file_system.cc", "posix_holes.cc", "posix_window.cc",
-        "kernel_copier.cc", "files_linux.cc", "files_portable.cc"},
+        "files_linux.cc", "files_portable.cc"},
        {"open",
         "open64",
         "openat",
@@ -143,7 +143,7 @@ const std::vector<Door>& Doors() {
       {"mappings: belong to util/memory/mapping, those who give them back, and "
        "FileWindow",
        {"block_memory.cc", "mapping.cc", "pages_ahead.cc", "posix_mapping.cc",
-        "posix_window.cc", "kernel_copier.cc", "files_linux.cc"},
+        "posix_window.cc", "files_linux.cc"},
        {"mmap", "mmap64", "munmap", "mremap", "madvise", "mlock", "brk",
         "sbrk"},
        {"lissom::sys::mapping::"}},

@@ -9,7 +9,7 @@ lissom_library(util
   SRCS coding.cc comparator.cc hash.cc hash_avx2.cc merge_operator.cc pinned_value.cc random.cc strings.cc
     memory/arena.cc memory/block_cache.cc memory/block_memory.cc memory/compression.cc
     memory/mapping.cc
-    os/kernel_copier.cc os/posix_file.cc os/posix_window.cc ${system_files}
+    os/posix_file.cc os/posix_window.cc ${system_files}
     threads/epoch.cc threads/mutex.cc threads/thread_slot.cc
   COLD error.cc file_id.cc guarded.cc json_line.cc library_version.cc
     memory/chunk_pool.cc memory/memory_limit.cc memory/page_buffer.cc memory/pages_ahead.cc
@@ -31,6 +31,6 @@ if(LISSOM_BUILD_TESTS)
     random.cc memory/block_memory.cc memory/mapping.cc
     memory/pages_ahead.cc os/clock.cc os/posix_descriptor.cc os/posix_file.cc os/posix_file_lock.cc
     os/posix_file_system.cc os/posix_mapping.cc os/posix_window.cc threads/background_thread.cc
-    os/kernel_copier.cc os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc
+    os/posix_holes.cc ${system_files} threads/mutex.cc threads/on_stop.cc
     PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()

@@ -1,4 +1,4 @@
-// Power loss while a WAL is mapped, with and without Options::map_wal. The
+// Power loss while a WAL is mapped (Options::map_wal). The
 // memory file system of crash_test maps nothing, so here the database writes
 // real files, and the test computes what power loss might leave of its WALs.
 //
@@ -93,31 +93,23 @@ Options OptionsFor(uint64_t seed) {
   return options;
 }
 
-class MappedLogCrash : public ::testing::TestWithParam<bool> {
+class MappedLogCrash : public ::testing::Test {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get()) ||
-        (!GetParam() && !KernelCopier().Open())) {
+    if (!FileWindow::IsSafeFor(directory.get())) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     LogsByName().clear();
     Options options = OptionsFor(seed_);
-    options.map_wal = GetParam();
-    options.write_buffer_size = Stretched(400 << 10);
+    options.map_wal = true;
     db_ = DB::Open(options, path_).value();
   }
 
-  // Without map_wal, a WAL is mapped only after a longer run of records.
-  static size_t Stretched(size_t bytes) {
-    return GetParam() ? bytes
-                      : bytes * FileWindow::kRunBeforeCopies /
-                            FileWindow::kRunBeforeStores;
-  }
   // A few values are too large for the mapping.
   void Write(bool sync) {
     std::string value = Key(values_.size());
-    const size_t usual = random_.OneIn(50) ? 9000 : Stretched(500);
+    const size_t usual = random_.OneIn(50) ? 9000 : 500;
     value.resize(random_.OneIn(1000) ? 20'000 : random_.Uniform(usual),
                  static_cast<char>(random_.Uniform(256)));
     ASSERT_EQ(db_->Put({.sync = sync}, Key(values_.size()), value),
@@ -178,7 +170,7 @@ class MappedLogCrash : public ::testing::TestWithParam<bool> {
   std::vector<std::string> values_;  // Of the acknowledged writes.
 };
 
-TEST_P(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
+TEST_F(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
   size_t synced = 0;
   int mapped_syncs = 0;
   int mapped_cuts = 0;  // Those that kept some unsynced writes, and lost some.
@@ -205,8 +197,6 @@ TEST_P(MappedLogCrash, LeavesTheFirstWritesAndAllSyncedOnes) {
   std::printf("%d cuts, of which %d lost a part of a mapped log\n",
               static_cast<int>(cuts), mapped_cuts);
 }
-
-INSTANTIATE_TEST_SUITE_P(CopiesAndStores, MappedLogCrash, testing::Bool());
 
 }  // namespace
 }  // namespace lissom::mapped_log_crash_test

@@ -1,7 +1,7 @@
 // Reads and writes files with plain system calls: pread, pwritev and a sync.
-// Small appends to a WAL go through a FileWindow. After AllowMapping, small
-// reads are copies from a FileMapping. After AllowDirectIo, appends are copied
-// into an aligned buffer and written as whole pages.
+// After AllowMapping, small appends go through a FileWindow, and small reads
+// are copies from a FileMapping. After AllowDirectIo, appends are copied into
+// an aligned buffer and written as whole pages.
 #include "util/os/posix_file.h"
 
 #include <sys/stat.h>
@@ -181,8 +181,7 @@ class PosixWritableFile final : public WritableFile {
     if (was_direct_ || !is_one || context.kind == IoContext::Kind::kTable) {
       return AppendAny(pieces, context);
     }
-    if (context.kind != IoContext::Kind::kWal ||
-        !window_.Append(size_, pieces[0], reserved_)) {
+    if (!may_map_ || !window_.Append(size_, pieces[0], reserved_)) {
       return AppendOne(pieces[0]);
     }
     size_ += pieces[0].size();
@@ -194,7 +193,7 @@ class PosixWritableFile final : public WritableFile {
 
   absl::Status Sync(const IoContext&) override {
     LISSOM_RETURN_IF_ERROR(RemovePadding());
-    window_.Pause();
+    if (may_map_) window_.Pause();
     // Not retried, not even after EINTR: a second fsync may report success for
     // pages that the first one lost.
     if (sys::file::SyncData(file_.get()) < 0) {
@@ -262,7 +261,7 @@ class PosixWritableFile final : public WritableFile {
     return status;
   }
 
-  void AllowMapping() override { window_.AllowStores(); }
+  void AllowMapping() override { may_map_ = true; }
 
   // A file system that copies on write would need space for RemovePadding, and
   // a Sync that finds the disk full cannot be repeated. So this needs the same
@@ -437,6 +436,7 @@ class PosixWritableFile final : public WritableFile {
   uint64_t written_back_ = 0;  // Written, or being written, to the device.
   uint64_t size_limit_ = ProcessFileSizeLimit();  // As it was last read.
   uint64_t reserved_ = 0;  // The disk has space for the bytes before this.
+  bool may_map_ = false;
   FileWindow window_{file_.get()};
   // Empty without direct I/O. Between appends it begins with the bytes of the
   // last, incomplete page.

@@ -24,12 +24,6 @@ bool FileWindow::IsSafeFor(int fd) {
   return sys::mapping::OverwritesInPlace(fd);
 }
 
-void FileWindow::AllowStores() {
-  stores_ = true;
-  next_window_ = 0;
-  is_paused_.store(false, std::memory_order_relaxed);
-}
-
 // Stores the bytes in ascending order, which memcpy does not promise. So a
 // process that is killed leaves a prefix of them.
 void FileWindow::Store(std::string_view record, char* to) {
@@ -51,20 +45,17 @@ void FileWindow::Store(std::string_view record, char* to) {
 // failure a new run begins, so the write that needs the space reports the
 // error, and the next attempt does not come soon.
 bool FileWindow::Move(uint64_t offset, size_t size, uint64_t reserved) {
-  if (!is_paused_.load(std::memory_order_relaxed) &&
-      size <= KernelCopier::kMaxBytes) {
+  if (!is_paused_.load(std::memory_order_relaxed) && size <= kMaxRecordBytes) {
     if (offset < next_window_) return false;
     if (Map(offset, size, reserved)) return true;
   }
   is_paused_.store(false, std::memory_order_relaxed);
-  next_window_ =
-      offset + size + (stores_ ? kRunBeforeStores : kRunBeforeCopies);
+  next_window_ = offset + size + kRunBytes;
   Close();
   return false;
 }
 
-// The window begins in the page of the record. So one call copies all of it,
-// and kill -9 tears a record no more often than it tears a write.
+// The window begins in the page of the record, so it has room for all of it.
 bool FileWindow::Map(uint64_t offset, size_t size, uint64_t reserved) {
   const uint64_t step =
       std::clamp<uint64_t>(std::bit_floor((offset - next_window_) / 4),
@@ -73,11 +64,9 @@ bool FileWindow::Map(uint64_t offset, size_t size, uint64_t reserved) {
   const uint64_t end = std::min(
       {(offset + size) / step * step + step, reserved, ProcessFileSizeLimit()});
   if (end < offset + size) return false;
-  if (end_ == 0 && !(IsSafeFor(fd_) && (stores_ || copier_.Open()))) {
-    return false;
-  }
+  if (end_ == 0 && !IsSafeFor(fd_)) return false;
   if (!WriteZeros(std::max(offset, end_), end)) return false;
-  Unmap();
+  Close();
   begin_ = offset - offset % static_cast<uint64_t>(::getpagesize());
   void* const memory = ::mmap(nullptr, end - begin_, PROT_READ | PROT_WRITE,
                               MAP_SHARED, fd_, static_cast<off_t>(begin_));
@@ -92,7 +81,7 @@ bool FileWindow::Map(uint64_t offset, size_t size, uint64_t reserved) {
 // fails if the file system accepts no more writes.
 bool FileWindow::WriteZeros(uint64_t begin, uint64_t end) const {
   static constexpr char kZeros[4096] = {};
-  iovec pieces[(kMaxWindowBytes + KernelCopier::kMaxBytes) / sizeof kZeros];
+  iovec pieces[(kMaxWindowBytes + kMaxRecordBytes) / sizeof kZeros];
   int count = 0;
   for (uint64_t at = begin; at < end; at += sizeof kZeros) {
     pieces[count++] = {const_cast<char*>(kZeros),
@@ -102,14 +91,9 @@ bool FileWindow::WriteZeros(uint64_t begin, uint64_t end) const {
          static_cast<ssize_t>(end - begin);
 }
 
-void FileWindow::Unmap() {
+void FileWindow::Close() {
   if (end_ != 0) ::munmap(memory_, end_ - begin_);
   end_ = 0;
-}
-
-void FileWindow::Close() {
-  Unmap();
-  copier_.Close();
 }
 
 }  // namespace lissom

@@ -1,10 +1,11 @@
-// WALs that are written through a FileWindow, on the machine's files. The
-// parameter of the tests is Options::map_wal.
+// WALs on the machine's files, with and without Options::map_wal.
 #include <fcntl.h>
 #include <sys/resource.h>
 
+#include <chrono>
 #include <csignal>
 #include <cstdint>
+#include <filesystem>
 #include <fstream>
 #include <memory>
 #include <sstream>
@@ -59,17 +60,16 @@ int Found(DB& db) {
   return i;
 }
 
-class MappedLog : public testing::TestWithParam<bool> {
+class MappedLog : public testing::Test {
  protected:
   void SetUp() override {
     const Descriptor directory(::open(directory_.path().c_str(), O_RDONLY));
-    if (!FileWindow::IsSafeFor(directory.get()) ||
-        (!GetParam() && !KernelCopier().Open())) {
+    if (!FileWindow::IsSafeFor(directory.get())) {
       GTEST_SKIP() << "files in " << directory_.path() << " are not mapped";
     }
     options_.create_if_missing = true;
     options_.memory_budget = 64 << 20;
-    options_.map_wal = GetParam();
+    options_.map_wal = true;
   }
 
   std::string Path(const char* name) const {
@@ -83,7 +83,7 @@ class MappedLog : public testing::TestWithParam<bool> {
   }
   void CreateFile() {
     file_ = FileSystem::Posix()->Create(Path("f"), kWal).value();
-    if (GetParam()) file_->AllowMapping();
+    file_->AllowMapping();
   }
   void Append(int first, int end) {
     for (int i = first; i < end; ++i) {
@@ -101,7 +101,7 @@ class MappedLog : public testing::TestWithParam<bool> {
   std::string appended_;
 };
 
-TEST_P(MappedLog, OnlyReservedSpaceIsMapped) {
+TEST_F(MappedLog, OnlyReservedSpaceIsMapped) {
   CreateFile();
   Append(0, 100);
   EXPECT_FALSE(IsMapped());
@@ -116,7 +116,7 @@ TEST_P(MappedLog, OnlyReservedSpaceIsMapped) {
 }
 
 // Allocate does this when the disk is full. A store would then raise SIGBUS.
-TEST_P(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
+TEST_F(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
   CreateFile();
   ASSERT_OK(file_->Allocate(kSpace, kWal));
   Append(0, 800);
@@ -126,7 +126,7 @@ TEST_P(MappedLog, AppendsContinueAfterTheSpaceWasGivenBack) {
   EXPECT_TRUE(Contents(Path("f")) == appended_);
 }
 
-TEST_P(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
+TEST_F(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
   CreateFile();
   ASSERT_OK(file_->Allocate(kSpace, kWal));
   for (int i = 0; i < 800; i += 20) {
@@ -141,19 +141,36 @@ TEST_P(MappedLog, AFileThatIsSyncedOftenIsNotMapped) {
   EXPECT_TRUE(Contents(Path("f")).starts_with(appended_));
 }
 
-TEST_P(MappedLog, OnlyTheOptionMapsAShortLog) {
+TEST_F(MappedLog, TheOptionMapsEvenAShortLog) {
   const std::unique_ptr<DB> db = Open("db");
   for (int log = 0; log < 2; ++log) {
     ASSERT_OK(db->Put({}, "a", "b"));
-    EXPECT_EQ(IsMapped(), GetParam());
+    EXPECT_TRUE(IsMapped());
     ASSERT_OK(db->Flush());
   }
   ASSERT_OK(db->Close());
   EXPECT_FALSE(IsMapped());
-  EXPECT_FALSE(Options().map_wal);
 }
 
-TEST_P(MappedLog, SmallWritesOfALongLogNeedFewCallsOfWrite) {
+// Programs such as rsync skip a file whose size and time have not changed.
+TEST_F(MappedLog, ByDefaultEveryWriteChangesTheModificationTime) {
+  options_.map_wal = Options().map_wal;
+  const std::unique_ptr<DB> db = Open("db");
+  std::filesystem::path log;
+  for (const auto& file : std::filesystem::directory_iterator(Path("db"))) {
+    if (file.path().extension() == ".log") log = file.path();
+  }
+  const auto long_ago =
+      std::filesystem::last_write_time(log) - std::chrono::hours(1);
+  for (int i = 0; i < 1000; ++i) {
+    std::filesystem::last_write_time(log, long_ago);
+    ASSERT_OK(db->Put({}, absl::StrCat(i), std::string(1000, 'v')));
+    ASSERT_TRUE(std::filesystem::last_write_time(log) > long_ago) << i;
+  }
+  EXPECT_FALSE(IsMapped());
+}
+
+TEST_F(MappedLog, SmallWritesOfALongLogNeedFewCallsOfWrite) {
   const auto count_calls = [] {
     const std::string io = Contents("/proc/thread-self/io");
     const size_t at = io.find("syscw: ");
@@ -172,7 +189,7 @@ TEST_P(MappedLog, SmallWritesOfALongLogNeedFewCallsOfWrite) {
   EXPECT_LT(count_calls() - before, 30);
 }
 
-TEST_P(MappedLog, WritesContinueWhileAnotherThreadSyncs) {
+TEST_F(MappedLog, WritesContinueWhileAnotherThreadSyncs) {
   CreateFile();
   ASSERT_TRUE(file_->MayAppendDuringSync());
   ASSERT_OK(file_->Allocate(10 * kSpace, kWal));
@@ -187,7 +204,7 @@ TEST_P(MappedLog, WritesContinueWhileAnotherThreadSyncs) {
   EXPECT_TRUE(Contents(Path("f")) == appended_);
 }
 
-TEST_P(MappedLog, WritesSurviveAKill) {
+TEST_F(MappedLog, WritesSurviveAKill) {
   const auto write_and_die = [&] {
     const std::unique_ptr<DB> db = Open("db");
     return Fill(*db) == kWrites && IsMapped() ? std::raise(SIGKILL) : 1;
@@ -198,7 +215,7 @@ TEST_P(MappedLog, WritesSurviveAKill) {
   EXPECT_EQ(Found(*Open("db")), kWrites);
 }
 
-TEST_P(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
+TEST_F(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
   const auto write_until_full = [&] {
     const std::unique_ptr<DB> db = Open("db");
     const rlimit limit = {.rlim_cur = 800'000, .rlim_max = 800'000};
@@ -211,7 +228,7 @@ TEST_P(MappedLog, ALogThatCannotGrowFailsTheWriteAndLosesNothing) {
   EXPECT_GE(Found(*Open("db")), acknowledged);
 }
 
-TEST_P(MappedLog, ALimitOnFileSizesInsideTheWindowCausesNoSignal) {
+TEST_F(MappedLog, ALimitOnFileSizesInsideTheWindowCausesNoSignal) {
   const auto write_until_full = [&] {
     CreateFile();
     if (!file_->Allocate(kSpace, kWal).ok()) return 1;
@@ -227,7 +244,7 @@ TEST_P(MappedLog, ALimitOnFileSizesInsideTheWindowCausesNoSignal) {
   EXPECT_EQ(InChild(write_until_full), 0);
 }
 
-TEST_P(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
+TEST_F(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   const std::unique_ptr<DB> db = Open("db");
   const auto follower = DB::OpenReadOnly(options_, Path("db")).value();
   const auto feed = db->GetUpdatesSince(1).value();
@@ -245,8 +262,6 @@ TEST_P(MappedLog, FollowersFeedsCheckpointsAndBackupsHaveEveryWrite) {
   ASSERT_OK(backups->RestoreBackup(id, Path("restored")));
   EXPECT_EQ(Found(*Open("restored")), kWrites);
 }
-
-INSTANTIATE_TEST_SUITE_P(CopiesAndStores, MappedLog, testing::Bool());
 
 }  // namespace
 }  // namespace lissom::mapped_log_test

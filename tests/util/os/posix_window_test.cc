@@ -30,17 +30,14 @@ TEST(FileWindowSafety, IsNeverSafeOnThePortablePath) {
 constexpr uint64_t kKiB = 1024;
 constexpr uint64_t kFileBytes = 2048 * kKiB;
 
-// The parameter says whether stores are allowed.
-class FileWindowTest : public PosixWorld,
-                       public testing::WithParamInterface<bool> {
+class FileWindowTest : public PosixWorld {
  protected:
   void SetUp() override {
     PosixWorld::SetUp();
     // The dots show which bytes a window has touched.
     Write("f", std::string(kFileBytes, '.'));
     Reopen(O_RDWR);
-    if (!FileWindow::IsSafeFor(file_.get()) ||
-        (!GetParam() && !KernelCopier().Open())) {
+    if (!FileWindow::IsSafeFor(file_.get())) {
       GTEST_SKIP() << "files in " << directory_ << " are not mapped";
     }
   }
@@ -53,13 +50,8 @@ class FileWindowTest : public PosixWorld,
   void Reopen(int mode) {
     file_ = Descriptor(::open(Path("f").c_str(), mode | O_CLOEXEC));
     window_.emplace(file_.get());
-    if (GetParam()) window_->AllowStores();
   }
 
-  uint64_t RunBytes() const {
-    return GetParam() ? FileWindow::kRunBeforeStores
-                      : FileWindow::kRunBeforeCopies;
-  }
   // Does what the owner of a window does. Returns whether the window took it.
   bool AppendRecord(size_t size, uint64_t reserved = kFileBytes) {
     const std::string record(size, static_cast<char>('a' + ++records_ % 26));
@@ -102,8 +94,8 @@ class FileWindowTest : public PosixWorld,
   int records_ = 0;
 };
 
-TEST_P(FileWindowTest, ARecordOfAnyLengthIsInTheFileAtOnceAndAlone) {
-  EXPECT_EQ(AppendUntilTaken(), GetParam() ? 0 : RunBytes());
+TEST_F(FileWindowTest, ARecordOfAnyLengthIsInTheFileAtOnceAndAlone) {
+  EXPECT_EQ(AppendUntilTaken(), 0u);
   for (size_t size = 1; size <= 26; ++size) ASSERT_TRUE(AppendRecord(size));
   EXPECT_LE(ZerosAhead(), 64 * kKiB);
   Random random(TestSeed());
@@ -111,27 +103,27 @@ TEST_P(FileWindowTest, ARecordOfAnyLengthIsInTheFileAtOnceAndAlone) {
     ASSERT_TRUE(
         AppendRecord(1 + random.Uniform(random.OneIn(2) ? 16'384 : 99)));
   }
-  ASSERT_TRUE(AppendRecord(KernelCopier::kMaxBytes));
+  ASSERT_TRUE(AppendRecord(FileWindow::kMaxRecordBytes));
   EXPECT_LE(ZerosAhead(), 128 * kKiB);
   EXPECT_EQ(Mappings(), 1);
   window_->Close();
   EXPECT_EQ(Mappings(), 0);
 }
 
-TEST_P(FileWindowTest, APauseAndALargeRecordBeginANewRun) {
+TEST_F(FileWindowTest, APauseAndALargeRecordBeginANewRun) {
   AppendUntilTaken();
   window_->Pause();
   EXPECT_FALSE(AppendRecord(1));
   EXPECT_EQ(Mappings(), 0);
-  EXPECT_EQ(AppendUntilTaken(), RunBytes());
-  EXPECT_FALSE(AppendRecord(KernelCopier::kMaxBytes + 1));
-  EXPECT_EQ(AppendUntilTaken(), RunBytes());
+  EXPECT_EQ(AppendUntilTaken(), FileWindow::kRunBytes);
+  EXPECT_FALSE(AppendRecord(FileWindow::kMaxRecordBytes + 1));
+  EXPECT_EQ(AppendUntilTaken(), FileWindow::kRunBytes);
   EXPECT_LE(ZerosAhead(), 64 * kKiB);
 }
 
 // The worst case is a program that syncs just after a window was mapped.
-TEST_P(FileWindowTest, TheZerosAheadAreAtMostAQuarterOfALongRun) {
-  while (appended_.size() < FileWindow::kRunBeforeCopies) AppendRecord(kKiB);
+TEST_F(FileWindowTest, TheZerosAheadAreAtMostAQuarterOfALongRun) {
+  while (appended_.size() < 256 * kKiB) AppendRecord(kKiB);
   while (appended_.size() < 1536 * kKiB) {
     ASSERT_TRUE(AppendRecord(1));
     ASSERT_LE(ZerosAhead(), appended_.size() / 4);
@@ -139,7 +131,7 @@ TEST_P(FileWindowTest, TheZerosAheadAreAtMostAQuarterOfALongRun) {
   }
 }
 
-TEST_P(FileWindowTest, CoversOnlyReservedSpace) {
+TEST_F(FileWindowTest, CoversOnlyReservedSpace) {
   const uint64_t reserved = 300 * kKiB + 5;
   while (appended_.size() < 299 * kKiB) AppendRecord(kKiB, reserved);
   EXPECT_TRUE(AppendRecord(kKiB, reserved));
@@ -149,27 +141,12 @@ TEST_P(FileWindowTest, CoversOnlyReservedSpace) {
   EXPECT_EQ(Mappings(), 0);
 }
 
-TEST_P(FileWindowTest, AfterAFailureTheOwnerWritesTheRecords) {
+TEST_F(FileWindowTest, AfterAFailureTheOwnerWritesTheRecords) {
   Reopen(O_WRONLY);  // It cannot be mapped.
   EXPECT_EQ(AppendUntilTaken(), 1024 * kKiB);
   EXPECT_EQ(Mappings(), 0);
   EXPECT_TRUE(Contents("f").starts_with(appended_));
 }
-
-INSTANTIATE_TEST_SUITE_P(CopiesAndStores, FileWindowTest, testing::Bool());
-
-class CopyingWindowTest : public FileWindowTest {};
-
-TEST_P(CopyingWindowTest, ATruncationCausesNoSignal) {
-  AppendUntilTaken();
-  ASSERT_EQ(::ftruncate(file_.get(), 0), 0);
-  EXPECT_FALSE(AppendRecord(10));
-  EXPECT_TRUE(Contents("f").ends_with(appended_.substr(appended_.size() - 10)));
-  EXPECT_FALSE(AppendRecord(10));
-  EXPECT_EQ(Mappings(), 0);
-}
-
-INSTANTIATE_TEST_SUITE_P(Copies, CopyingWindowTest, testing::Values(false));
 
 TEST(FileWindowSafety, PagesThatTheKernelCannotProvideAreNotPrepared) {
   constexpr int kPopulateWrite = 23;

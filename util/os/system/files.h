@@ -104,11 +104,6 @@ bool OverwritesInPlace(int fd);
 // Makes the pages of a shared mapping ready for stores, if the system can.
 // False: a store would raise SIGBUS.
 bool PrepareForStores(void* memory, size_t bytes);
-// Creates an empty file that has no name and is only in memory. Returns its
-// descriptor, which is above 2 and closed on exec.
-int CreateMemoryFile();
-// pread, for such a file.
-ssize_t ReadMemoryFile(int fd, void* to, size_t size, off_t offset);
 
 }  // namespace mapping
 }  // namespace lissom::sys

@@ -143,25 +143,4 @@ bool PrepareForStores(void* memory, size_t bytes) {
   return ::madvise(memory, bytes, kPopulateWrite) == 0 || errno == EINVAL;
 }
 
-// It avoids memfd_create, because a service that forbids writable code often
-// has a seccomp filter that kills the process for that call.
-int CreateMemoryFile() {
-  constexpr int kFlags = O_TMPFILE | O_EXCL | O_RDWR | O_NOATIME | O_CLOEXEC;
-  const int low = ::open("/dev/shm", kFlags, 0600);
-  if (low < 0) return -1;
-  struct statfs info;
-  const int fd = ::fstatfs(low, &info) == 0 && info.f_type == TMPFS_MAGIC
-                     ? ::fcntl(low, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)
-                     : -1;
-  ::close(low);
-  return fd;
-}
-
-// The C library's pread would also be a point at which threads are cancelled,
-// which takes two atomic instructions.
-ssize_t ReadMemoryFile(int fd, void* to, size_t size, off_t offset) {
-  static_assert(sizeof offset <= sizeof(long), "it must fit into a register");
-  return ::syscall(SYS_pread64, long{fd}, to, size, offset);
-}
-
 }  // namespace lissom::sys::mapping

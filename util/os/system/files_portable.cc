@@ -202,9 +202,5 @@ namespace lissom::sys::mapping {
 // APFS copies a block that a snapshot or a clone shares.
 bool OverwritesInPlace(int) { return false; }
 bool PrepareForStores(void*, size_t) { return true; }
-int CreateMemoryFile() { return file::Fail(EOPNOTSUPP); }
-ssize_t ReadMemoryFile(int, void*, size_t, off_t) {
-  return file::Fail(EOPNOTSUPP);
-}
 
 }  // namespace lissom::sys::mapping
