@@ -26,6 +26,11 @@ constexpr size_t kWindowBytes = size_t{256} << 10;
 constexpr uint64_t kMaxScanFactor = 16;
 // The smallest unit in which a disk loses writes.
 constexpr uint64_t kSectorBytes = 512;
+// A disk may read a page while it changes, and does so in cache lines. Zeros up
+// to the end of a line count as such a hole if there are at least kMinHoleBytes
+// of them, or if they begin with a record.
+constexpr uint64_t kLineBytes = 64;
+constexpr uint64_t kMinHoleBytes = 8;
 // MayBeTorn tries all values for at most so many bytes that may be missing from
 // a record, if that needs checksums over at most kMaxGuessCost bytes.
 constexpr size_t kMaxGuessedBytes = 2;
@@ -422,21 +427,33 @@ absl::StatusOr<bool> LogReader::SkipDamage() {
   return true;
 }
 
-// Returns the offsets in [begin, limit) of the bytes that may never have been
-// written: zeros that reach the end of their sector or of the file. It stops
-// when it has found more than kMaxGuessedBytes.
+// Returns the offsets in [begin, limit) of the bytes of the first invalid
+// record that may never have been written: zeros that reach the end of their
+// sector or of the file, and with `holes` also those of a hole. It stops when
+// it has found more than kMaxGuessedBytes.
 absl::StatusOr<LogReader::Offsets> LogReader::FindUnwritten(uint64_t begin,
-                                                            uint64_t limit) {
+                                                            uint64_t limit,
+                                                            bool holes) {
   Offsets found;
-  while (begin < limit && found.size() <= kMaxGuessedBytes) {
-    const uint64_t sector_end =
-        std::min(file_->size(), (begin / kSectorBytes + 1) * kSectorBytes);
+  for (uint64_t sector = begin - begin % kSectorBytes;
+       sector < limit && found.size() <= kMaxGuessedBytes;
+       sector += kSectorBytes) {
+    const uint64_t from = std::max(sector, end_.offset);
+    const uint64_t to = std::min(file_->size(), sector + kSectorBytes);
     LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
-                            file_->Get(begin, sector_end - begin));
-    // If all bytes are zeros, npos + 1 is 0.
-    uint64_t zero = begin + (bytes.find_last_not_of('\0') + 1);
-    for (; zero < std::min(limit, sector_end); ++zero) found.push_back(zero);
-    begin = sector_end;
+                            file_->Get(from, to - from));
+    for (uint64_t end = to; end > from;) {
+      // If all bytes are zeros, npos + 1 is 0.
+      const uint64_t run =
+          from + (bytes.find_last_not_of('\0', end - from - 1) + 1);
+      if (end == to || end - run >= kMinHoleBytes || run == end_.offset) {
+        for (uint64_t at = std::max(run, begin); at < std::min(end, limit);
+             ++at) {
+          found.push_back(at);
+        }
+      }
+      end = holes ? (run - 1) / kLineBytes * kLineBytes : from;
+    }
   }
   return found;
 }
@@ -458,10 +475,12 @@ absl::StatusOr<bool> LogReader::IsValidWithLength(uint64_t at,
 // Can unwritten bytes explain the wrong checksum of the record at `at`, whose
 // length and tag word are right? One or two zeros at the end of a sector are
 // common in complete records too, so all other values are tried in their place.
-absl::StatusOr<bool> LogReader::MayLackBytes(uint64_t at, uint64_t size) {
-  LISSOM_ASSIGN_OR_RETURN(Offsets zeros, FindUnwritten(at, at + 4));
-  LISSOM_ASSIGN_OR_RETURN(const Offsets in_body,
-                          FindUnwritten(at + kLogRecordHeaderBytes, at + size));
+absl::StatusOr<bool> LogReader::MayLackBytes(uint64_t at, uint64_t size,
+                                             bool holes) {
+  LISSOM_ASSIGN_OR_RETURN(Offsets zeros, FindUnwritten(at, at + 4, holes));
+  LISSOM_ASSIGN_OR_RETURN(
+      const Offsets in_body,
+      FindUnwritten(at + kLogRecordHeaderBytes, at + size, holes));
   zeros.insert(zeros.end(), in_body.begin(), in_body.end());
   if (zeros.empty()) return false;
   if (zeros.size() > kMaxGuessedBytes) return true;
@@ -474,6 +493,22 @@ absl::StatusOr<bool> LogReader::MayLackBytes(uint64_t at, uint64_t size) {
       record[zeros[i] - at] = static_cast<char>(guess >> (8 * i));
     }
     if (uint64_t checksum; Verify(at, record, &checksum)) return true;
+  }
+  return false;
+}
+
+// Would the record at `at` be valid if one bit were flipped? Zero bytes are not
+// tried, because they may be unwritten. False if the search costs too much.
+absl::StatusOr<bool> LogReader::HasFlippedBit(uint64_t at, uint64_t size) {
+  if (size > kMaxGuessCost / (8 * size)) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view stored, file_->Get(at, size));
+  std::string record(stored);
+  for (size_t i = 0; i < size; ++i) {
+    for (int bit = 0; bit < 8 && stored[i] != '\0'; ++bit) {
+      record[i] = static_cast<char>(stored[i] ^ (1 << bit));
+      if (uint64_t checksum; Verify(at, record, &checksum)) return true;
+    }
+    record[i] = stored[i];
   }
   return false;
 }
@@ -495,8 +530,9 @@ absl::StatusOr<bool> LogReader::MayBeTorn() {
     if (head[kLogTagOffset + i] != tag_bytes()[i]) ++wrong_tag_bytes;
   }
   if (wrong_tag_bytes != 0 || by_fields != body_bytes) {
-    LISSOM_ASSIGN_OR_RETURN(const Offsets zeros,
-                            FindUnwritten(at + 4, at + kLogRecordHeaderBytes));
+    LISSOM_ASSIGN_OR_RETURN(
+        const Offsets zeros,
+        FindUnwritten(at + 4, at + kLogRecordHeaderBytes, /*holes=*/true));
     if (!zeros.empty()) return true;
     // What does not resemble a record may be a stale block of the disk.
     if (wrong_tag_bytes != 0) return wrong_tag_bytes > 1 && !next.has_value();
@@ -509,7 +545,15 @@ absl::StatusOr<bool> LogReader::MayBeTorn() {
   const uint64_t size = kLogRecordHeaderBytes + body_bytes;
   if (next.has_value() && *next - at < size) return false;
   if (size > left) return true;
-  return MayLackBytes(at, size);
+  LISSOM_ASSIGN_OR_RETURN(const bool lacks_end_of_sector,
+                          MayLackBytes(at, size, /*holes=*/false));
+  if (lacks_end_of_sector) return true;
+  LISSOM_ASSIGN_OR_RETURN(const bool has_hole,
+                          MayLackBytes(at, size, /*holes=*/true));
+  if (!has_hole) return false;
+  // Many intact values have zeros that look like a hole.
+  LISSOM_ASSIGN_OR_RETURN(const bool has_flipped_bit, HasFlippedBit(at, size));
+  return !has_flipped_bit;
 }
 
 absl::StatusOr<bool> LogReader::IsCompleteNow() {

@@ -119,7 +119,7 @@ class LogReader {
   // Returns whether a crash, or a writer that is still appending, can have left
   // the bytes at end().offset. If not, a record is corrupt. The rule is in
   // db/FORMAT.md. Cost and errors: as for ScanForMark, plus checksums over at
-  // most 256 MiB. Requires: Next returned false.
+  // most 768 MiB. Requires: Next returned false.
   absl::StatusOr<bool> MayBeTorn();
 
   // For a repair: goes on to the first valid record after end().offset, so that
@@ -159,9 +159,11 @@ class LogReader {
   absl::StatusOr<uint64_t> TryRecord(uint64_t at, Scan* scan);
   absl::StatusOr<std::optional<uint64_t>> FindNextRecord();
 
-  absl::StatusOr<Offsets> FindUnwritten(uint64_t begin, uint64_t limit);
+  absl::StatusOr<Offsets> FindUnwritten(uint64_t begin, uint64_t limit,
+                                        bool holes);
   absl::StatusOr<bool> IsValidWithLength(uint64_t at, uint64_t body_bytes);
-  absl::StatusOr<bool> MayLackBytes(uint64_t at, uint64_t size);
+  absl::StatusOr<bool> MayLackBytes(uint64_t at, uint64_t size, bool holes);
+  absl::StatusOr<bool> HasFlippedBit(uint64_t at, uint64_t size);
   absl::StatusOr<bool> IsCompleteNow();
   absl::Status SearchRest(Proof proof);
 

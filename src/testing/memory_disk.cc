@@ -15,6 +15,7 @@ namespace {
 
 constexpr size_t kPageSize = FileContent::kPageSize;
 constexpr size_t kSectorSize = 512;
+constexpr size_t kLineSize = 64;
 
 // Returns a copy of the page with `bytes` at offset `at`. If the page ends
 // before that, zeros fill the gap.
@@ -34,19 +35,28 @@ std::string Expanded(const FileContent::Page& page) {
   return bytes;
 }
 
-// Each sector is old or new, except one that begins with new bytes and ends
-// with old ones. This happens if an earlier write of the page ended there, or
-// if the drive filled the sector up with old data.
+// Usually each sector is old or new, except one that begins with new bytes and
+// ends with old ones. This happens if an earlier write of the page ended there,
+// or if the drive filled the sector up with old data. The drive may also have
+// read the page while it changed. Then all of it is new, except for some bytes
+// up to the end of a cache line.
 FileContent::Page TornPage(const FileContent::Page& old_page,
                            const FileContent::Page& new_page, Random& random) {
-  auto torn = std::make_shared<std::string>(Expanded(old_page));
-  const std::string fresh = Expanded(new_page);
+  const std::string old = Expanded(old_page);
+  auto torn = std::make_shared<std::string>(Expanded(new_page));
+  const auto lose = [&](size_t end, size_t size) {
+    torn->replace(end - size, size, old, end - size, size);
+  };
+  if (random.OneIn(3)) {
+    const size_t end = (1 + random.Uniform(kPageSize / kLineSize)) * kLineSize;
+    lose(end, std::min<size_t>(end, 8 + random.Uniform(200)));
+    return torn;
+  }
   const size_t cut_sector = random.Uniform(kPageSize / kSectorSize);
   for (size_t sector = 0; sector < kPageSize / kSectorSize; ++sector) {
-    size_t take = random.OneIn(2) ? kSectorSize : 0;
-    if (sector == cut_sector) take = random.Uniform(kSectorSize + 1);
-    torn->replace(sector * kSectorSize, take, fresh, sector * kSectorSize,
-                  take);
+    size_t lost = random.OneIn(2) ? kSectorSize : 0;
+    if (sector == cut_sector) lost = random.Uniform(kSectorSize + 1);
+    lose((sector + 1) * kSectorSize, lost);
   }
   return torn;
 }

@@ -4,7 +4,9 @@
 //
 // The kernel may write a mapped page at any moment, even during a store. So
 // each page has any of the contents that it had since the last fdatasync of its
-// file, or the beginning of one and the rest of an older one. The file has any
+// file, or the beginning of one and the rest of an older one. A store may also
+// overtake the disk while it reads the page, which leaves old bytes up to the
+// end of a cache line, and new ones after it. The file has any
 // of its lengths, which are usually far beyond its records.
 #include <fcntl.h>
 #include <unistd.h>
@@ -62,6 +64,7 @@ void NoteSync(int fd) {
 // Most pages are new, or else nearly every cut would lose all unsynced writes.
 std::string AfterPowerCut(const States& states, Random& random) {
   constexpr size_t kPage = 4096;
+  constexpr size_t kLine = 64;
   const auto draw = [&] {
     return random.OneIn(8) ? random.Uniform(states.size()) : states.size() - 1;
   };
@@ -75,6 +78,12 @@ std::string AfterPowerCut(const States& states, Random& random) {
     copy(state, at, kPage);
     if (state + 1 < states.size() && random.OneIn(2)) {
       copy(state + 1, at, random.Uniform(kPage));
+    } else if (random.OneIn(8)) {
+      const size_t end = at + (1 + random.Uniform(kPage / kLine)) * kLine;
+      const size_t begin = end - 8 - random.Uniform(kLine - 8);
+      if (end > bytes.size()) continue;
+      bytes.replace(begin, end - begin, end - begin, '\0');
+      copy(0, begin, end - begin);
     }
   }
   return bytes;

@@ -417,8 +417,12 @@ bool MayBeTorn(std::string_view bytes) {
   return may_be_torn.value_or(false);
 }
 
-// Each sector keeps any prefix of its bytes, which includes all that a disk, a
-// killed process or a concurrent append can leave.
+std::string WithZeros(std::string bytes, size_t begin, size_t end) {
+  return bytes.replace(begin, end - begin, end - begin, '\0');
+}
+
+// Each sector keeps any prefix of its bytes, as after a lost write, a killed
+// process or a concurrent append.
 TEST(LogReader, WhateverACrashLeavesMayBeTorn) {
   const uint64_t seed = TestSeed();
   Random random(seed);
@@ -460,13 +464,57 @@ TEST(LogReader, AFewZerosAtTheEndOfASectorDoNotExcuseAFlippedBit) {
   }
 }
 
-TEST(LogReader, ZerosThatEndWithinASectorAreNotTorn) {
-  std::string bytes =
-      WriteLog({{42, std::string(1000, 'p')}, {43, "next"}}).bytes;
-  for (const size_t begin : {kLogHeaderBytes, size_t{200}}) {
-    EXPECT_FALSE(MayBeTorn(
-        std::string(bytes).replace(begin, 511 - begin, 511 - begin, '\0')));
+// A disk that reads a page while it changes leaves data, zeros and data again.
+TEST(LogReader, AHoleUpToTheEndOfACacheLineMayBeTorn) {
+  for (size_t first_bytes = 1; first_bytes <= 64; ++first_bytes) {
+    const TestRecord first = {42, std::string(first_bytes, 'p')};
+    const size_t second_at = WriteLog({first}).bytes.size();
+    const std::string bytes =
+        WriteLog(
+            {first, {43, std::string(100, 'q')}, {44, std::string(200, 'r')}})
+            .bytes;
+    const size_t line_end = (second_at + 64) / 64 * 64;
+    for (const size_t end : {line_end, line_end + 64, line_end + 128}) {
+      for (size_t begin = kLogHeaderBytes; begin < end; ++begin) {
+        if (end - begin < 8 && begin != second_at) continue;
+        ASSERT_TRUE(MayBeTorn(WithZeros(bytes, begin, end)))
+            << first_bytes << " " << begin << " " << end;
+      }
+    }
   }
+}
+
+TEST(LogReader, OtherZerosWithinASectorAreNotTorn) {
+  const std::string bytes =
+      WriteLog({{42, std::string(1000, 'p')}, {43, "next"}}).bytes;
+  EXPECT_FALSE(MayBeTorn(WithZeros(bytes, 200, 255)));
+  EXPECT_FALSE(MayBeTorn(WithZeros(bytes, 250, 300)));
+  EXPECT_FALSE(MayBeTorn(WithZeros(bytes, 256 - 7, 256)));
+  EXPECT_FALSE(MayBeTorn(WithZeros(bytes, kLogHeaderBytes + 1, 64)));
+}
+
+// Padded values have zeros that look like a hole. Returns how many of 100
+// flipped bits in such a value pass as a torn tail.
+int CountFlipsThatPass(size_t value_bytes) {
+  std::string payload(value_bytes, 'p');
+  payload.replace(100, 80, 80, '\0');
+  const std::string intact = WriteLog({{42, payload}, {43, "next"}}).bytes;
+  Random random(TestSeed());
+  int passed = 0;
+  for (int i = 0; i < 100; ++i) {
+    std::string bytes = intact;
+    char& byte = bytes[intact.find("pppp") + random.Uniform(value_bytes)];
+    byte = static_cast<char>(byte ^ (1 << random.Uniform(8)));
+    if (MayBeTorn(bytes)) ++passed;
+  }
+  return passed;
+}
+
+TEST(LogReader, ZerosInAValueDoNotExcuseAFlippedBit) {
+  EXPECT_EQ(CountFlipsThatPass(200), 0);
+  EXPECT_EQ(CountFlipsThatPass(1000), 0);
+  // Trying each bit of a large record would take too long.
+  EXPECT_GT(CountFlipsThatPass(6000), 90);
 }
 
 }  // namespace
