@@ -70,6 +70,22 @@ absl::StatusOr<ManifestState> StateForCopy(const DB& db) {
   return state;
 }
 
+// Removes the preallocated space of all WALs. Otherwise a copy could read those
+// zeros, and then records and sync marks that were written later.
+absl::Status TrimLogs(const DbDeps& deps) {
+  {
+    // A job that began before the hold may be creating the next WAL.
+    MutexLock lock(deps.mu);
+    deps.state.Await([&]() LISSOM_DB_LOCKED {
+      return deps.sealer.log_job().running() == 0;
+    });
+  }
+  return deps.writes.RunIfWritable([&] {
+    LISSOM_RETURN_IF_ERROR(deps.LatchIfFailed(deps.writes.TrimLogs()));
+    return deps.LatchIfFailed(deps.logs.TrimNext());
+  });
+}
+
 }  // namespace
 
 absl::StatusOr<std::unique_ptr<DB>> Open(const Options& options,
@@ -114,10 +130,9 @@ bool HoldFiles(DB& db) {
   const DbDeps* const deps = DepsOf(db);
   if (deps == nullptr || deps->hold == nullptr) return false;
   deps->hold->Begin();
-  DbImpl& writer = *WriterOf(db);
-  // The program may have flushed already, and copy no WAL. An error that lasts
-  // fails the next write.
-  if (writer.LogsAreEmpty()) writer.RecordEmptyLogs().IgnoreError();
+  // An error stops all writes, so the files do not change any more.
+  TrimLogs(*deps).IgnoreError();
+  WriterOf(db)->RecordEmptyLogs().IgnoreError();
   return true;
 }
 

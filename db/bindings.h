@@ -60,8 +60,9 @@ absl::Status Ingest(DB& db, const IngestOptions& options,
 void ShowBatchesWithoutChanges(UpdateIterator& feed);
 
 // No table, blob file, log or manifest is removed until each hold is released.
-// Feeds can read these logs, and a copy of the directory does not need WALs
-// that were empty at the last edit. False: `db` was opened without
+// Meanwhile each WAL is exactly as long as its records. Feeds can read these
+// logs, and a copy of the directory does not need WALs that were empty at the
+// last edit. False: `db` was opened without
 // can_hold_files.
 bool HoldFiles(DB& db);
 // Ends one hold, or all. Without a hold it does nothing.

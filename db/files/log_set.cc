@@ -13,6 +13,7 @@ namespace lissom {
 LogSet::LogSet(const LogSetDeps& deps, LogWriter& first)
     : deps_(deps), kept_(deps.keep_bytes) {
   if (deps_.map) first.AllowMapping();
+  first.KeepExactWhile(deps_.is_exact);
   first.WriteBackEvery(deps_.write_back_bytes);
   MutexLock lock(mu_);
   files_[first.header().number] = LogFile::Of(first.header());
@@ -36,9 +37,10 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::CreateAfterFailure(
 
 absl::StatusOr<std::unique_ptr<LogWriter>> LogSet::Create(SequenceNumber base,
                                                           uint64_t abandoned) {
-  LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<LogWriter> log,
-                          CreateLog(deps_.source, deps_.versions, base,
-                                    deps_.write_buffer_size, abandoned));
+  LISSOM_ASSIGN_OR_RETURN(
+      std::unique_ptr<LogWriter> log,
+      CreateLog(deps_.source, deps_.versions, base, deps_.write_buffer_size,
+                abandoned, deps_.is_exact));
   if (deps_.map) log->AllowMapping();
   log->WriteBackEvery(deps_.write_back_bytes);
   MutexLock lock(mu_);
@@ -118,6 +120,15 @@ bool LogSet::has_next() const {
 std::unique_ptr<LogWriter> LogSet::TakeNext() {
   MutexLock lock(mu_);
   return std::move(next_);
+}
+
+absl::Status LogSet::TrimNext() {
+  LogWriter* next = nullptr;
+  {
+    MutexLock lock(mu_);
+    next = next_.get();
+  }
+  return next == nullptr ? absl::OkStatus() : next->Trim();
 }
 
 absl::Status LogSet::Reserve(SequenceNumber sequence) {

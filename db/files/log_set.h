@@ -46,9 +46,10 @@ struct LogSetDeps {  // Everything that creating a log may touch.
   VersionSet& versions;
   // Logs take space from it when the disk is full, also after their creation.
   size_t write_buffer_size;
-  uint64_t keep_bytes = 0;        // Options::keep_wal_bytes.
-  bool map = false;               // Options::map_wal.
-  uint64_t write_back_bytes = 0;  // Options::wal_bytes_per_sync.
+  uint64_t keep_bytes = 0;                // Options::keep_wal_bytes.
+  bool map = false;                       // Options::map_wal.
+  uint64_t write_back_bytes = 0;          // Options::wal_bytes_per_sync.
+  LogWriter::IsExact is_exact = nullptr;  // For all logs.
 };
 
 class LogSet {
@@ -87,6 +88,8 @@ class LogSet {
   bool has_next() const;
   // The log that CreateNext has created, or null.
   std::unique_ptr<LogWriter> TakeNext();
+  // Calls Trim for that log. Only the thread that may take it may call this.
+  absl::Status TrimNext();
 
   // Makes sure that no crash leads to a reuse of the sequences up to this one,
   // even if no log has them. It writes an edit, unless an earlier call has.

@@ -20,8 +20,8 @@ uint64_t ExpectedLogBytes(size_t write_buffer_size) {
 
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
-    SequenceNumber last_sequence, size_t write_buffer_size,
-    uint64_t abandoned) {
+    SequenceNumber last_sequence, size_t write_buffer_size, uint64_t abandoned,
+    const LogWriter::IsExact& is_exact) {
   LogHeader header{.kind = LogKind::kWal,
                    .number = versions.NewFileNumber(),
                    .id = versions.NewFileId(),
@@ -32,8 +32,8 @@ absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
   std::unique_ptr<LogWriter> log;
   while (log == nullptr) {
     path = WalFileName(source.directory, header.number);
-    auto made = LogWriter::Create(files, path, header,
-                                  ExpectedLogBytes(write_buffer_size));
+    auto made = LogWriter::Create(
+        files, path, header, ExpectedLogBytes(write_buffer_size), is_exact);
     // A user may have begun a log of this name since the open.
     if (absl::IsAlreadyExists(made.status()) &&
         files.GetFileInfo(path).value_or(FileInfo()).type !=

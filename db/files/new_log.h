@@ -19,7 +19,7 @@ namespace lissom {
 absl::StatusOr<std::unique_ptr<LogWriter>> CreateLog(
     const TableSource& source, VersionSet& versions,
     SequenceNumber last_sequence, size_t write_buffer_size,
-    uint64_t abandoned = 0);
+    uint64_t abandoned = 0, const LogWriter::IsExact& is_exact = nullptr);
 
 // Creates a WAL for a new manifest to name. Its header is durable, but its name
 // only with that of the manifest. It has reserved no space, so closing it needs

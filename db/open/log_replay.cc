@@ -116,6 +116,7 @@ class Replay {
       return CorruptionError(PathOf(number), 0,
                              "the WAL file does not continue the previous one");
     }
+    const bool ignores_marks = MayBeCopiedLater(number);
     if (Continues(begin, header.base_sequence)) {
       LISSOM_RETURN_IF_ERROR(ApplyLog(**reader, number));
     } else {
@@ -129,9 +130,22 @@ class Replay {
       }
       LISSOM_RETURN_IF_ERROR(SearchLogForMarks(**reader));
     }
-    greatest_mark_ =
-        std::max(greatest_mark_, (*reader)->mark().value_or(SyncMark()));
+    if (!ignores_marks) {
+      greatest_mark_ =
+          std::max(greatest_mark_, (*reader)->mark().value_or(SyncMark()));
+    }
     return JudgeMarks();
+  }
+
+  // May a program have copied the last applied log while that was still
+  // growing, and this log afterwards? A copy does not need such a log at all,
+  // so its sync marks prove nothing.
+  bool MayBeCopiedLater(uint64_t number) const {
+    using Kind = LogReader::End::Kind;
+    return input_.manifest.may_be_copy() &&
+           number >= input_.manifest.first_empty_log && last_end_.has_value() &&
+           (last_end_->kind == Kind::kClean ||
+            last_end_->kind == Kind::kIncomplete);
   }
 
   // If its manifest names no log, Open creates one and registers it before any
@@ -416,7 +430,7 @@ absl::Status CheckHasIngestions(const ManifestState& manifest,
                                 const LogReplayResult& replay,
                                 const std::string& directory) {
   if (replay.confirmed_ingestion <= manifest.last_sequence ||
-      manifest.may_be_copy) {
+      manifest.may_be_copy()) {
     return absl::OkStatus();
   }
   return CorruptionError(

@@ -53,7 +53,7 @@ void InsertReplayed(const BatchEntry& change, SequenceNumber sequence,
 // Returns the largest id of a column family that the WALs may mention. The WALs
 // in a copy of live files may be newer than its manifest.
 inline uint32_t LastFamilyInLogs(const ManifestState& manifest) {
-  return manifest.may_be_copy ? UINT32_MAX : manifest.last_family;
+  return manifest.may_be_copy() ? UINT32_MAX : manifest.last_family;
 }
 
 // Calls visit(change, sequence) for each change of a batch that belongs in a

@@ -650,9 +650,9 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   state.manifest_bytes = reader->end().offset;
   state.manifest_edits = ordinal;
   state.is_torn = reader->end().kind != LogReader::End::Kind::kClean;
-  state.may_be_copy = first_empty_log != 0;
+  state.first_empty_log = first_empty_log;
   std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
-    if (!state.may_be_copy || log.number < first_empty_log) return false;
+    if (!state.may_be_copy() || log.number < first_empty_log) return false;
     const std::string wal = WalFileName(directory, log.number);
     const absl::StatusOr<FileInfo> info = file_system.GetFileInfo(wal);
     return info.ok() && info->type == FileInfo::Type::kAbsent &&

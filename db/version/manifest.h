@@ -57,9 +57,9 @@ struct ManifestState : ManifestBasics {
   uint64_t manifest_bytes = 0;
   uint64_t manifest_edits = 0;
   bool is_torn = false;  // Invalid bytes follow the last valid edit.
-  // The last edit has a first_empty_log. `logs` omits the missing WALs that it
-  // records as empty.
-  bool may_be_copy = false;
+  // That of the last edit. `logs` omits the missing WALs from this number on.
+  uint64_t first_empty_log = 0;
+  bool may_be_copy() const { return first_empty_log != 0; }
   // Files of a user in the directory have these numbers, so no new file gets
   // them. They are not stored.
   std::set<uint64_t> foreign_numbers = {};

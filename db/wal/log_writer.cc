@@ -97,6 +97,7 @@ absl::Status LogWriter::WriteHeader() {
 
 // Reserves disk space for the bytes up to `end` and for later ones.
 [[gnu::noinline]] void LogWriter::AllocateFor(uint64_t end) {
+  if (is_exact_ != nullptr && is_exact_()) return;
   has_reserved_ = true;
   uint64_t target =
       end + std::clamp(end, kMinAllocationStep,
@@ -219,11 +220,12 @@ absl::Status LogWriter::CloseFile() {
 
 absl::StatusOr<std::unique_ptr<LogWriter>> LogWriter::Create(
     FileSystem& file_system, const std::string& path, const LogHeader& header,
-    uint64_t expected_size) {
+    uint64_t expected_size, IsExact is_exact) {
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<WritableFile> file,
                           file_system.Create(path, LogIoContext(header.kind)));
   std::unique_ptr<LogWriter> log(new LogWriter(header, std::move(file)));
   log->expected_size_ = expected_size;
+  log->is_exact_ = std::move(is_exact);
   if (absl::Status s = log->WriteHeader(); !s.ok()) {
     log.reset();  // Closes the file.
     // Ignore an error here: the first one is returned, and recovery deletes a
@@ -232,6 +234,12 @@ absl::StatusOr<std::unique_ptr<LogWriter>> LogWriter::Create(
     return s;
   }
   return log;
+}
+
+absl::Status LogWriter::Trim() {
+  if (!status_.ok() || allocated_ <= size_) return status_;
+  allocated_ = 0;
+  return file_->TrimToSize(context_);
 }
 
 void LogWriter::WriteBackEvery(uint64_t bytes) {

@@ -10,9 +10,11 @@
 #define LISSOM_DB_WAL_LOG_WRITER_H_
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,6 +26,10 @@ namespace lissom {
 
 class LogWriter {
  public:
+  // Says whether the file must not be longer than its records at the moment.
+  // It may be null.
+  using IsExact = std::function<bool()>;
+
   // Creates the file `path` and writes its header, but does not sync it.
   // `expected_size` is the probable length of the finished log. Unless it is 0,
   // disk space is reserved in advance, little at first and more as the log
@@ -31,10 +37,15 @@ class LogWriter {
   // zeros, which LogReader ignores; Close removes it.
   static absl::StatusOr<std::unique_ptr<LogWriter>> Create(
       FileSystem& file_system, const std::string& path, const LogHeader& header,
-      uint64_t expected_size);
+      uint64_t expected_size, IsExact is_exact = nullptr);
 
   // Sets `expected_size`, but reserves nothing before the next Write.
   void ExpectSize(uint64_t bytes) { expected_size_ = bytes; }
+
+  // No space is reserved while `is_exact` returns true.
+  void KeepExactWhile(IsExact is_exact) { is_exact_ = std::move(is_exact); }
+  // Removes the reserved space after the records, without a sync.
+  absl::Status Trim();
 
   // Lets the file store later records through a mapping (Options::map_wal).
   void AllowMapping() { file_->AllowMapping(); }
@@ -130,6 +141,7 @@ class LogWriter {
   uint64_t allocated_ = 0;
   uint64_t expected_size_ = 0;  // 0: no space is reserved.
   bool has_reserved_ = false;   // Or has tried to.
+  IsExact is_exact_;
   uint64_t write_back_bytes_ = 0;
   uint64_t next_write_back_ = UINT64_MAX;  // The size at which it is due.
 

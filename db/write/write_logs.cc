@@ -114,6 +114,20 @@ void WriteLogs::SwitchTo(std::unique_ptr<LogWriter> log) {
   // is durable.
 }
 
+absl::Status WriteLogs::TrimCurrent() {
+  MutexLock lock(mu_);
+  AwaitTurn([] { return false; });
+  absl::Status status;
+  is_syncing_ = true;
+  {
+    MutexUnlock unlock(mu_);
+    status = Guarded([&] { return log_->Trim(); });
+  }
+  is_syncing_ = false;
+  synced_.SignalAll();
+  return status;
+}
+
 void WriteLogs::SwapCurrent(std::shared_ptr<LogWriter>& log) {
   log_.swap(log);
   header_bytes_ = log_->size();

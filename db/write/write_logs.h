@@ -100,6 +100,8 @@ class WriteLogs {
   // Makes `log` the current log. The old one is kept until it is released,
   // because a later Sync must include it. Requires: End was called.
   void SwitchTo(std::unique_ptr<LogWriter> log) ABSL_LOCKS_EXCLUDED(mu_);
+  // Calls Trim for the current log, when no thread syncs it.
+  absl::Status TrimCurrent() ABSL_LOCKS_EXCLUDED(mu_);
   // Has the current log no record, and are all older ones released?
   bool is_empty() const { return bytes() == header_bytes_; }
   // Makes `log` the only log. The others are closed without a sync.

@@ -404,6 +404,11 @@ absl::Status WritePath::EndLog() {
   return logs_.SyncEnded(number);
 }
 
+[[gnu::cold]] absl::Status WritePath::TrimLogs() {
+  LISSOM_RETURN_IF_ERROR(logs_.SyncEnded(log_number()));
+  return logs_.TrimCurrent();
+}
+
 [[gnu::cold]] void WritePath::Restart(Ref<Memtable> memtable,
                                       std::unique_ptr<LogWriter> log) {
   memtables_.Restart(std::move(memtable));

@@ -147,6 +147,8 @@ class WritePath final : private GroupCommitter {
   // The leader runs `action`, whose waits for the manifest are no stalls:
   // writes with `no_slowdown` wait, too, as they do during a sync.
   absl::Status WithoutManifestStalls(absl::FunctionRef<absl::Status()> action);
+  // Shortens every log to its records. The ended ones are also synced.
+  absl::Status TrimLogs();
   // Syncs, trims and closes every log, oldest first. Calls `visit` for each one
   // when its length and hash are final. Later writes return kCancelled.
   absl::Status CloseLogs(absl::FunctionRef<void(const LogWriter&)> visit);
