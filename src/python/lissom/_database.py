@@ -175,22 +175,39 @@ class Family(ReaderWriter):
                 rewrite: bool = False) -> None:
         """Reclaims the disk space of deleted, expired and overwritten values.
 
-        It compacts the keys of this column family from `first` to `last`
-        inclusive. With `rewrite`, it also rewrites the SSTables that are
-        already in the last level. With `rewrite` or without bounds, it erases
-        those values and deleted keys from all files of the database. Ctrl-C
-        interrupts the call.
+        On a Database and without bounds, it compacts all column families.
+        Otherwise it compacts the keys of this column family from `first` to
+        `last` inclusive. With `rewrite`, it also rewrites the SSTables that
+        are already in the last level. With `rewrite` or without bounds, it
+        erases those values and deleted keys from all files of the database.
+        Ctrl-C interrupts the call.
         """
-        self._compact(first, last, rewrite)
+        if not self._is_database or first is not None or last is not None:
+            self._compact(first, last, rewrite)
+            return
+        for name in self._family_names():
+            try:
+                Family(self, name)._compact(None, None, rewrite)
+            except _core.Error:
+                # Another thread may have dropped the family, with its data.
+                if name in self._family_names():
+                    raise
 
     def metrics(self) -> dict[str, float]:
-        """Returns the counters and gauges, named as in lissom/metrics.h."""
+        """Returns the counters and gauges, named as in lissom/metrics.h.
+
+        On a Database, the sizes are the sums over all column families.
+        """
         text = self._property("lissom.metrics", self._is_database)
         return {name: int(value) if value.isdigit() else float(value)
                 for name, value in map(str.split, text.splitlines())}
 
     def set_options(self, **options: object) -> None:
-        """Changes options of the open database, either all of them or none."""
+        """Changes options of this column family, either all of them or none.
+
+        A Database also takes the options of the whole database, such as
+        memory_budget. Other column families keep their own options.
+        """
         self._set_options(_options.flat(_options.values_of(options)))
 
     def _enforce(self, options: Options) -> None:

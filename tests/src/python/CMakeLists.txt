@@ -8,7 +8,7 @@ set(environment PYTHONPATH=${PROJECT_SOURCE_DIR}/src/python:${CMAKE_CURRENT_SOUR
 if("address" IN_LIST LISSOM_SANITIZE)
   list(APPEND environment PYTHONMALLOC=malloc)  # So that it sees Python's objects, too.
 endif()
-set(tests cpython_test manual_test misuse_test package_test)
+set(tests cpython_test erasure_test manual_test misuse_test package_test)
 if(LISSOM_BUILD_TOOLS)  # One of the samples is a dump, which the command line loads.
   list(APPEND tests released_bindings_test)
   list(APPEND environment LISSOM_PROGRAM=$<TARGET_FILE:lissom_cli>)
