@@ -331,6 +331,40 @@ class ProcessTest(InDirectory):
             print(db.metrics()["compaction_entries_in"] < 3000, len(db))
             """), "stopped\nstopped\nTrue 3000\n")
 
+    def test_a_signal_handler_may_drop_and_close_during_a_call(self) -> None:
+        """Only signal handlers run Python code in the middle of a call."""
+        self.assertEqual(self.run_program("""
+            import lissom, os, random, signal, threading
+            db = lissom.open("db", create=True, compression="none")
+            db["k"] = "v"
+            slow = db.family("slow", create=True, compression="none")
+            words = [random.randbytes(4).hex() for _ in range(500)]
+            for i in range(3000):
+                slow[str(i)] = " ".join(random.choices(words, k=1000))
+                if i == 1500:
+                    db.flush()
+            db.flush()
+            slow.set_options(compression="zstd:22")  # It takes many seconds.
+
+            def handle(*_):
+                db.drop_family("slow")
+                print(db["k"])
+                db.close()
+
+            def watch():
+                while not db.metrics()["running_compactions"]:
+                    pass
+                os.kill(os.getpid(), signal.SIGUSR1)
+
+            signal.signal(signal.SIGUSR1, handle)
+            threading.Thread(target=watch).start()
+            try:
+                slow.compact()
+            except lissom.Error:
+                print(db.closed)
+            print(lissom.open("db").families())
+            """), "b'v'\nTrue\n['default']\n")
+
 
 if __name__ == "__main__":
     unittest.main()
