@@ -19,8 +19,10 @@ class VerbsFormatter final : public CLI::Formatter {
   }
   // The usage line already marks required arguments: they have no brackets.
   std::string make_option_opts(const CLI::Option* option) const override {
-    return option->get_positional() ? ""
-                                    : CLI::Formatter::make_option_opts(option);
+    if (option->get_positional()) return "";
+    // Conflicting flags are reported when they are given together.
+    const std::string text = CLI::Formatter::make_option_opts(option);
+    return text.substr(0, text.find(" Excludes:"));
   }
   std::string make_option_name(const CLI::Option* option,
                                bool positional) const override {

@@ -1,5 +1,6 @@
 #include "src/tools/text.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -61,27 +62,40 @@ void AppendDigits(std::string_view bytes, std::string* to) {
 
 }  // namespace
 
+void AppendReadable(std::string_view bytes, std::string* to) {
+  while (true) {
+    const std::string_view::iterator other = std::ranges::find_if(
+        bytes, [](char c) { return static_cast<uint8_t>(c) >= 0x80; });
+    const std::string_view ascii(bytes.begin(), other);
+    AppendEscaped(ascii, to);
+    bytes.remove_prefix(ascii.size());
+    if (bytes.empty()) return;
+    const std::string_view rest = bytes;
+    const std::optional<uint32_t> code = TakeUtf8(&bytes);
+    const std::string_view taken = rest.substr(0, rest.size() - bytes.size());
+    if (code.has_value() && !IsHidden(*code)) {
+      *to += taken;
+    } else {
+      AppendEscaped(taken, to);
+    }
+  }
+}
+
 std::string ToReadable(std::string_view bytes) {
-  return ToReadable(bytes, bytes.size());
+  std::string text;
+  AppendReadable(bytes, &text);
+  return text;
 }
 
 std::string ToReadable(std::string_view bytes, size_t max_bytes) {
-  std::string text;
-  size_t at = 0;
-  while (at < bytes.size()) {
-    std::string_view rest = bytes.substr(at);
-    const std::optional<uint32_t> code = TakeUtf8(&rest);
-    const size_t end = bytes.size() - rest.size();
-    if (end > max_bytes) return text + "…";
-    const std::string_view taken = bytes.substr(at, end - at);
-    if (taken.size() > 1 && !IsHidden(*code)) {
-      text += taken;
-    } else {
-      AppendEscaped(taken, &text);
-    }
-    at = end;
+  if (bytes.size() <= max_bytes) return ToReadable(bytes);
+  size_t end = 0;
+  for (std::string_view rest = bytes;;) {
+    TakeUtf8(&rest);
+    if (bytes.size() - rest.size() > max_bytes) break;
+    end = bytes.size() - rest.size();
   }
-  return text;
+  return ToReadable(bytes.substr(0, end)) + "…";
 }
 
 void AppendEscaped(std::string_view bytes, std::string* to) {

@@ -16,12 +16,12 @@ namespace lissom::tools {
 // characters, and characters that are invisible or turn the direction of
 // writing. So the result is one line without tabs, and safe for a terminal.
 std::string ToReadable(std::string_view bytes);
+void AppendReadable(std::string_view bytes, std::string* to);
 // Like ToReadable, but for at most `max_bytes`. It never cuts a character, and
 // appends "…" if bytes were left out.
 std::string ToReadable(std::string_view bytes, size_t max_bytes);
 
-// Like ToReadable, but all bytes outside ASCII become \xNN. Files use this
-// form.
+// Like ToReadable, but all bytes outside ASCII become \xNN.
 std::string ToEscaped(std::string_view bytes);
 void AppendEscaped(std::string_view bytes, std::string* to);
 

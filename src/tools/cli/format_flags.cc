@@ -32,12 +32,6 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
   const bool loads_tsv = loads && format.name == "tsv";
   const bool names_others =
       !format.value_column.empty() || format.header_line.has_value();
-  if (loads_tsv && format.tsv_text == TsvText::kEscaped &&
-      (names_others || !format.key_column.empty())) {
-    return UsageError(
-        "--key-column, --value-column and --header-line need --plain or "
-        "--quotes in tsv");
-  }
   const bool has_columns = format.name == "csv" || loads_tsv;
   if (!format.key_column.empty() && !has_columns &&
       !(loads && format.name == "jsonl")) {
@@ -64,7 +58,7 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
         "--plain and --quotes are for --format tsv, and for loading csv");
   }
   if (format.pad_rows && !has_columns) {
-    return UsageError("--pad-rows is for --format csv, and tsv with columns");
+    return UsageError("--pad-rows is for --format csv and tsv");
   }
   if (!format.counted && format.name != "ldb" && !format.all_families) {
     return UsageError("--no-count is for --format ldb and --all-families");
@@ -145,8 +139,7 @@ void AddFormat(Arguments verb, RecordFormat& format) {
       "tsv, and loading csv: fields may be in double quotes, as spreadsheets "
       "write them; a backslash is text.");
   AddTsvText(verb, "--plain", TsvText::kPlain, format,
-             "tsv, and loading csv: backslashes and quotes are text. With it "
-             "or --quotes, load takes the flags for columns in tsv, too.")
+             "tsv, and loading csv: backslashes and quotes are text.")
       .Excludes(quotes);
   verb.AddOptionCallback(
           "--delimiter",
@@ -160,23 +153,26 @@ void AddFormat(Arguments verb, RecordFormat& format) {
           "csv: the field delimiter, one character or TAB (load: by default "
           "the comma, semicolon or TAB of the header).")
       .ValueName("CHAR");
-  verb.AddOption("--key-column", format.key_column,
-                 "csv: the column that is the key, by name or number (default: "
-                 "the first); with several, A,B, load joins their values by "
-                 "'/'. jsonl: load stores any object under this member.")
-      .ValueName("COLUMN");
   verb.AddOption(
-          "--value-column", format.value_column,
-          "csv: the column that is the value (default: with two columns, the "
-          "other one; with more, a JSON object of all but the key).")
+          "--key-column", format.key_column,
+          "csv, tsv: the column that is the key, by name or number (default: "
+          "'key', or the first); with several, A,B, load joins their values by "
+          "'/'. jsonl: load stores any object under this member.")
+      .ValueName("COLUMN");
+  verb.AddOption("--value-column", format.value_column,
+                 "csv, tsv: the column that is the value (default: 'value' "
+                 "unless --key-column is given, or the "
+                 "other column, or a JSON object of all but the key).")
       .ValueName("COLUMN");
 }
 
 void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
-  AddNumber(verb, "--header-line", format.header_line,
-            "csv: the line with the names of the columns; 0: there is none.");
-  verb.AddFlag("--pad-rows", format.pad_rows,
-               "csv: read the fields that a row lacks at its end as empty.");
+  AddNumber(
+      verb, "--header-line", format.header_line,
+      "csv, tsv: the line with the names of the columns; 0: there is none.");
+  verb.AddFlag(
+      "--pad-rows", format.pad_rows,
+      "csv, tsv: read the fields that a row lacks at its end as empty.");
   verb.AddFlagCallback(
       "--no-count", [&format] { format.counted = false; },
       "ldb, --all-families: accept input that does not end with a record "

@@ -175,8 +175,9 @@ class Loader {
     const auto close = absl::MakeCleanup([&] {
       if (!is_stdin) ::close(fd);
     });
-    LineReader lines(fd, is_stdin ? "stdin" : file,
-                     TextOptionsFor(flags_.format, flags_.encoding));
+    TextOptions text = TextOptionsFor(flags_.format, flags_.encoding);
+    text.max_awaited_lines = batch_records_ - 1;
+    LineReader lines(fd, is_stdin ? "stdin" : file, std::move(text));
     const std::unique_ptr<RecordReader> reader =
         NewRecordReader(flags_.format, lines);
     absl::Status status = LoadRecords(lines, *reader, progress);
@@ -208,7 +209,8 @@ class Loader {
         continue;
       }
       const bool skip = read_ < flags_.skip.value_or(0) &&
-                        (more.ok() || absl::IsInvalidArgument(more.status()));
+                        (more.ok() || absl::IsInvalidArgument(more.status()) ||
+                         absl::IsAborted(more.status()));
       if (!skip && !more.ok()) {
         progress.Erase();
         counter_.Erase();
@@ -216,7 +218,8 @@ class Loader {
       }
       ++read_;
       if (more.ok()) unshown_.clear();
-      if (!skip && more.ok()) LISSOM_RETURN_IF_ERROR(Add(record));
+      if (skip || !more.ok() || record.is_header) continue;
+      LISSOM_RETURN_IF_ERROR(Add(record));
     }
   }
 
@@ -332,6 +335,7 @@ absl::Status Load(Cli& cli, LoadFlags& flags) {
   if (flags.files.empty()) flags.files = {"-"};
   LISSOM_RETURN_IF_ERROR(
       ChooseFormat(cli, Direction::kLoad, flags.files, &flags.format));
+  flags.format.escapes = cli.escapes();
   if (flags.batch == 0) return UsageError("--batch: must be at least 1");
   if (!flags.encoding.empty() && !IsEncoding(flags.encoding)) {
     return UsageError(absl::StrCat("--encoding: '", Escape(flags.encoding),
@@ -358,7 +362,8 @@ void AddLoad(Cli& cli) {
        .footer = "An invalid or ambiguous record stops the load, and the error "
                  "names its line. Its\nbatch is not written, but earlier "
                  "batches are. Everything is durable when the\ncommand exits. "
-                 "Records that replace a value are counted on stderr.",
+                 "Records that replace a value are counted on stderr.\nIn tsv, "
+                 "--escapes says that every backslash begins an escape.",
        .family = true,
        .json = true,
        .tables = true,

@@ -123,6 +123,7 @@ class Cli {
     ReadStored();
   }
   bool hex() const { return hex_; }
+  bool escapes() const { return escapes_; }
   bool json() const { return json_; }
   Output& out() { return out_; }
 

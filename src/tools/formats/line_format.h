@@ -1,4 +1,4 @@
-// What the readers of tsv, jsonl, lines and ldb have in common.
+// What the readers of jsonl, lines and ldb have in common.
 //
 // Thread-compatible.
 #ifndef LISSOM_SRC_TOOLS_FORMATS_LINE_FORMAT_H_

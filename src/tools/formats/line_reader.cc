@@ -158,6 +158,21 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
   return EndLine(limits);
 }
 
+absl::StatusOr<LineReader::Lookahead> LineReader::Peek(size_t bytes) {
+  const auto text = [&] {
+    return std::string_view(buffer_).substr(at_, bytes);
+  };
+  while (text().size() < bytes) {
+    const auto lines = static_cast<uint64_t>(std::ranges::count(text(), '\n'));
+    if (lines >= options_.max_awaited_lines && source_.WouldWait()) break;
+    const absl::StatusOr<bool> more = Fill(number_);
+    if (absl::IsFailedPrecondition(more.status())) break;
+    if (!more.ok()) return more.status();
+    if (!*more) return Lookahead{.text = text(), .ends = true};
+  }
+  return Lookahead{.text = text(), .ends = false};
+}
+
 void LineReader::BeginRecord() {
   if (source_.keeps_bytes()) return;
   size_t marks = 0;

@@ -3,8 +3,8 @@
 // returns an error for an entry that its format cannot represent.
 //
 //   tsv      key TAB value, a line; both with the escapes of text.h, or as
-//            spreadsheets write them, or without any signs (TsvText). Without
-//            escapes it may have more columns, and is then read like csv
+//            spreadsheets write them, or without any signs (TsvText). With a
+//            header or options it may have more columns, like csv
 //   csv      rows of fields, which may be in quotes, below a header: one column
 //            is the key, and another one the value, or all others as JSON
 //   jsonl    {"key": "...", "value": "..."}, a line; bytes that are not UTF-8
@@ -17,9 +17,9 @@
 //            `ldb dump --hex` of RocksDB writes them (`ldb scan --hex` has
 //            no such end, and older ones have ':' instead of '==>')
 //
-// A reader never chooses between two meanings of a text. A format that the user
-// has named means what its writer writes. With RecordFormat::inferred the file
-// may come from any program, and a record with two meanings is a broken one.
+// A reader never chooses between two meanings of a text. A file may come from
+// any program, and a record with two meanings is a broken one, unless the file
+// is exactly as `dump` writes it (dump_evidence.h).
 //
 // All formats are read through text_source.h. Empty lines between records are
 // skipped.
@@ -54,6 +54,10 @@ struct Record {
   std::string settings = {};  // Of the family that is announced.
   // Only in jsonl. Nullopt: as the expire_after of its family says.
   std::optional<absl::Time> expires = std::nullopt;
+  // The record is not an entry, but a header in tsv that no option has named.
+  // It has a position among the records, so that --skip 1 skips only the
+  // header.
+  bool is_header = false;
 };
 
 // How keys and values are written in tsv. A reader of csv treats kEscaped like
@@ -81,17 +85,20 @@ struct RecordFormat {
   size_t max_key_bytes = WriteBatch::kMaxKeyBytes;
   size_t max_value_bytes = WriteBatch::kMaxValueBytes;
   TsvText tsv_text = TsvText::kEscaped;
+  // For reading kEscaped: every backslash begins an escape, even where a dump
+  // would not write one, and all quotes are text.
+  bool escapes = false;
 
-  // These options are for csv, and for reading tsv without escapes. A column is
-  // given by its name or, if none has that name, by its number, from 1. A
-  // writer puts the name into the header. If no column has the name
+  // These options are for csv, and for reading tsv. A column is
+  // given by its name, in any case, or, if none has that name, by its number,
+  // from 1. A writer puts the name into the header. If no column has the name
   // `key_column`, it may be a list with commas: the texts of these columns are
   // joined by '/'. In jsonl it names members of an object.
   std::optional<char> delimiter = std::nullopt;  // None: as in the header.
   std::string key_column = {};                   // Empty: the first one.
   std::string value_column = {};  // Empty: the other one, or all as JSON.
-  // Where the header is; 0: there is none. None given: it is the first line,
-  // but tsv has one only if a column is given by its name.
+  // Where the header is; 0: there is none. None given: the first row is the
+  // header if it has the names of the chosen columns, or "key" and "value".
   std::optional<uint64_t> header_line = std::nullopt;
   bool pad_rows = false;  // Fields that a row lacks at its end are empty.
 
@@ -112,7 +119,9 @@ class RecordReader {
 
   // Reads the next record into *record, or returns false at the end.
   // kInvalidArgument: the record is broken ("FILE:LINE: what is wrong"), and
-  // the next call continues after it. Any other error: the file cannot be read.
+  // the next call continues after it. kAborted: likewise, but the row may be a
+  // header, so the user must decide what to do with it. Any other error: the
+  // file cannot be read.
   virtual absl::StatusOr<bool> Next(Record* record) = 0;
 
   // After a broken record: how many lines it has taken, each of which may have
@@ -140,8 +149,8 @@ class RecordWriter {
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
 
-  // Appends the entry to *text. kInvalidArgument, and nothing appended: the
-  // format cannot hold it.
+  // Appends the entry to *text, now or in a later call. kInvalidArgument, and
+  // nothing appended: the format cannot hold it.
   virtual absl::Status Add(std::string_view key, std::string_view value,
                            std::string* text) = 0;
   // Gives the next entry a time. False: the format has no place for it.

@@ -1,9 +1,7 @@
-// Records in rows and columns: csv, and tsv with quotes or many columns. A
-// spreadsheet's file says neither whether it has a header nor how its fields
-// are delimited. The reader takes the delimiter from the first row if only one
-// fits, and rejects the file if an option has to decide.
+// The reader of csv and tsv. Such a file says neither whether it has a header
+// nor how its fields are delimited. The reader takes both from the first row if
+// only one answer fits, and rejects the file if an option has to decide.
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,15 +12,20 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "src/text/encodings.h"
+#include "src/tools/formats/columns.h"
+#include "src/tools/formats/dump_evidence.h"
+#include "src/tools/formats/first_row.h"
+#include "src/tools/formats/line_format.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
+#include "src/tools/formats/tsv_fields.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::tools {
 namespace {
 
+constexpr char kEmptyHeader[] = "the line of the header is empty";
 constexpr std::string_view kDelimiters = ",;\t";
 
 std::string NameOf(char delimiter) {
@@ -58,32 +61,37 @@ void Glance::Add(std::string_view text) {
       begins_ = !open_;  // A second quote would open it again.
       continue;
     }
+    if (c == ' ' && c != delimiter_ && !open_) continue;  // As in: a, "b"
     const bool known = kDelimiters.find(c) != std::string_view::npos;
     begins_ = !open_ && (known || c == delimiter_);
     if (begins_ && delimiters_.find(c) == std::string::npos) delimiters_ += c;
   }
 }
 
-// Which columns make a record.
-struct Columns {
-  std::vector<std::string> names;  // Empty if the columns have no names.
-  size_t named = 0;  // The number of columns up to the last one with a name.
-  std::vector<size_t> key = {0};
-  // None: the value is an object of all columns but those of the key.
-  std::optional<size_t> value;
+bool ChoosesColumns(const RecordFormat& format) {
+  return !format.key_column.empty() || !format.value_column.empty();
+}
 
-  bool InKey(size_t column) const {
-    return std::ranges::find(key, column) != key.end();
-  }
-  size_t Others() const {
-    size_t count = 0;
-    for (size_t i = 0; i < names.size(); ++i) count += InKey(i) ? 0 : 1;
-    return count;
-  }
-};
+// Returns true if a column is chosen by its name, which requires a header.
+bool NamesColumns(const RecordFormat& format) {
+  return (format.key_column + format.value_column)
+             .find_first_not_of("0123456789,") != std::string::npos;
+}
 
-bool IsPadded(const Row::Field& field) {
-  return !field.quoted && field.text.starts_with(' ');
+LineLimits RowLimits(const RecordFormat& format) {
+  // Each byte may be a quote, and those are doubled.
+  if (format.name == "csv" || format.tsv_text == TsvText::kQuoted) {
+    return LimitsOf(format, 2);
+  }
+  LineLimits limits = LimitsOf(format, 4);
+  if (ChoosesColumns(format)) return limits;
+  // A line is plausible only if it has a TAB within the maximum length of a
+  // key.
+  limits.probe_bytes = format.max_key_bytes * 4;
+  limits.plausible = [](std::string_view start) {
+    return start.find('\t') != std::string_view::npos;
+  };
+  return limits;
 }
 
 class RowReader final : public RecordReader {
@@ -91,54 +99,33 @@ class RowReader final : public RecordReader {
   RowReader(RecordFormat format, LineReader& lines)
       : format_(std::move(format)),
         lines_(lines),
-        // Each byte may be a quote, and those are doubled.
-        max_row_bytes_((format_.max_key_bytes + format_.max_value_bytes) * 2 +
-                       256) {
+        limits_(RowLimits(format_)),
+        dump_(!format_.inferred, lines),
+        tsv_fields_(format_.escapes, dump_),
+        has_header_(format_.header_line.value_or(is_tsv() ? 0 : 1) != 0) {
     if (!is_tsv()) return;
     delimiter_ = '\t';
     row_.emplace('\t', is_plain());
-    columns_ = {.names = {"1", "2"}, .named = 2, .key = {0}, .value = 1};
+    if (format_.escapes && format_.tsv_text == TsvText::kEscaped) {
+      dump_.Confirm();
+    }
   }
 
-  absl::StatusOr<bool> Next(Record* record) override {
-    if (!row_.has_value()) {
-      absl::StatusOr<bool> any = Begin();
-      // Without its columns nothing of the file can be read.
-      if (absl::IsInvalidArgument(any.status())) {
-        return absl::FailedPreconditionError(any.status().message());
-      }
-      if (!any.ok() || !*any) return any;
-    }
-    while (true) {
-      if (!std::exchange(has_row_, false)) {
-        LISSOM_ASSIGN_OR_RETURN(const bool more, ReadRow());
-        if (!more) return false;
-      }
-      if (IsEmptyRow()) {
-        if (row().size() > 1) CountEmptyRow();
-        continue;
-      }
-      absl::Status made = CheckHasOneMeaning();
-      const char* const advice = made.ok() ? PlainAdvice() : "";
-      if (made.ok()) made = MakeRecord(record);
-      if (!made.ok() && lines_.number() > first_line_) {
-        return Bad(absl::StrCat("a quoted field spans ", lines_of_error(),
-                                " lines; ", made.message(), advice));
-      }
-      if (!made.ok()) return Bad(made.message());
-      return true;
-    }
-  }
+  absl::StatusOr<bool> Next(Record* record) override;
 
   uint64_t lines_of_error() const override {
     return lines_.number() - first_line_ + 1;
   }
-  std::string Note() const override { return note_; }
+  std::string Note() const override {
+    return note_.empty() ? dump_.note() : note_;
+  }
 
  private:
   bool is_tsv() const { return format_.name == "tsv"; }
   bool is_plain() const { return format_.tsv_text == TsvText::kPlain; }
-  bool has_header() const { return format_.header_line != 0; }
+  bool has_quotes() const {
+    return is_tsv() ? format_.tsv_text == TsvText::kQuoted : !is_plain();
+  }
   const Row& row() const { return *row_; }
 
   // A line that has only blanks counts as empty.
@@ -161,104 +148,129 @@ class RowReader final : public RecordReader {
                : "; --plain takes quotes as text";
   }
 
-  absl::StatusOr<bool> Begin();
-  absl::StatusOr<bool> ReadFirstRow(std::string* text, Glance* glance);
+  absl::Status EndsBeforeHeader() const {
+    return BadRecord(
+        lines_, lines_.number(),
+        absl::StrCat("the file ends here, before the header in line ",
+                     format_.header_line.value_or(0)));
+  }
+  std::string AtFirstLine(absl::string_view message) const {
+    return std::string(Bad(message).message());
+  }
+
+  absl::StatusOr<bool> ReadFirstCsvRow();
+  absl::StatusOr<bool> ReadFirstCsvText(std::string* text, Glance* glance);
   absl::StatusOr<char> DelimiterOf(std::string_view first_row,
                                    const std::string& found) const;
-  absl::Status ChooseColumns();
-  absl::Status ChooseKey();
-  absl::Status ConfirmHeader(std::string_view text);
-  absl::StatusOr<size_t> ColumnOf(const char* option, const std::string& name);
-  absl::Status CheckNames() const;
+  absl::StatusOr<bool> ReadTsvHeader();
+  absl::Status Begin(Record* record);
+  bool BeginsLikeDump(Cells cells) const;
+  absl::Status JudgeTsvRow(Cells cells, Record* record);
+  absl::Status ChooseColumns(Cells cells);
+  absl::Status HeaderOrRecord() const;
 
   absl::StatusOr<bool> ReadRow();
+  bool IsQuotedTsvHeader() const;
+  absl::StatusOr<bool> SplitTsvLine();
+  absl::StatusOr<bool> IsEmptyEntry();
   bool MayHaveJoinedRows() const;
+  bool RepeatsHeader() const;
   absl::Status CheckHasOneMeaning() const;
   absl::Status CheckFieldCount() const;
   absl::Status MakeRecord(Record* record);
-  absl::Status MakeKey(std::string* key) const;
-  absl::Status AppendObject(std::string* json) const;
 
-  const RecordFormat format_;
+  RecordFormat format_;  // A header in quotes sets its tsv_text.
   LineReader& lines_;
-  const size_t max_row_bytes_;
+  const LineLimits limits_;
+  DumpEvidence dump_;
+  TsvFields tsv_fields_;
   // These are known from the start in tsv, from the first row in csv.
   std::optional<char> delimiter_;
-  std::optional<Row> row_;   // Made when its delimiter is known.
-  bool has_row_ = false;     // The next row was read already.
+  std::optional<Row> row_;
   uint64_t first_line_ = 0;  // Of the row.
+  // The remaining members are set by the first row.
+  bool begun_ = false;
+  bool has_header_;
+  bool header_is_quoted_ = false;
+  Row::Padding padding_;
   Columns columns_;
-  bool found_name_ = false;  // The first row has a name that was expected.
-  bool is_padded_ = false;   // The header has a blank after a delimiter.
   std::string note_;
 };
 
-// Finds the first row, what delimits it, and the columns. False: there is none.
-absl::StatusOr<bool> RowReader::Begin() {
+// Without its columns, nothing of a file can be read.
+absl::Status StopsTheFile(const absl::Status& status) {
+  return absl::IsInvalidArgument(status)
+             ? absl::FailedPreconditionError(status.message())
+             : status;
+}
+
+absl::StatusOr<bool> RowReader::Next(Record* record) {
+  record->is_header = false;
+  while (true) {
+    const bool must_fit = !begun_ && (!is_tsv() || has_header_);
+    const absl::StatusOr<bool> more = !must_fit  ? ReadRow()
+                                      : is_tsv() ? ReadTsvHeader()
+                                                 : ReadFirstCsvRow();
+    if (!more.ok()) return must_fit ? StopsTheFile(more.status()) : more;
+    if (!*more) return false;
+    if (!lines_.line_end().empty() && lines_.line_end() != "\n") dump_.Refute();
+    row_->Trim(padding_);
+    if (IsEmptyRow()) {
+      LISSOM_ASSIGN_OR_RETURN(const bool is_entry, IsEmptyEntry());
+      if (!is_entry) {
+        if (row().size() > 1) CountEmptyRow();
+        continue;
+      }
+    } else if (!begun_) {
+      LISSOM_RETURN_IF_ERROR(Begin(record));
+      if (record->is_header) return true;
+      if (has_header_) continue;
+    }
+    LISSOM_RETURN_IF_ERROR(MakeRecord(record));
+    return true;
+  }
+}
+
+// Finds the first row and its delimiter. Returns false if there is no row.
+absl::StatusOr<bool> RowReader::ReadFirstCsvRow() {
   std::string text;
   Glance glance(format_.delimiter, is_plain());
-  LISSOM_ASSIGN_OR_RETURN(const bool any, ReadFirstRow(&text, &glance));
+  LISSOM_ASSIGN_OR_RETURN(const bool any, ReadFirstCsvText(&text, &glance));
   if (!any) return false;
-  // Not even the header of a dump has a zero byte.
-  if (has_header() && text.find('\0') != std::string::npos) {
-    return Bad(absl::StrCat(Quoted(text), kNotText));
-  }
   if (const absl::Status is_text = lines_.CheckText(text); !is_text.ok()) {
     return Bad(is_text.message());
   }
-  LISSOM_ASSIGN_OR_RETURN(delimiter_, DelimiterOf(text, glance.delimiters()));
-  Row row(*delimiter_, is_plain());
-  const absl::Status added = row.AddLine(text);
+  LISSOM_ASSIGN_OR_RETURN(const char delimiter,
+                          DelimiterOf(text, glance.delimiters()));
+  delimiter_ = delimiter;
+  row_.emplace(delimiter, is_plain());
+  row_->AllowBlanksAroundQuotes(true);
+  const absl::Status added = row_->AddLine(text);
   if (!added.ok()) return Bad(absl::StrCat(added.message(), PlainAdvice()));
-  if (row.open()) {
+  if (row().open()) {
     return Bad(
         absl::StrCat("the row has an unterminated quote", PlainAdvice()));
   }
-  row_.emplace(std::move(row));
-  has_row_ = !has_header();
-  absl::Status status = ChooseColumns();
-  if (status.ok() && has_header()) status = ConfirmHeader(text);
-  if (!status.ok()) return Bad(status.message());
   return true;
-}
-
-// Unless an option or its names confirm that the first row is a header, it may
-// be a record.
-absl::Status RowReader::ConfirmHeader(std::string_view text) {
-  if (MayHaveJoinedRows()) return CheckHasOneMeaning();
-  if (format_.header_line.has_value() || found_name_) return absl::OkStatus();
-  if (!format_.inferred) {  // A dump has a header.
-    note_ = absl::StrCat(lines_.name(), ":", first_line_, ": ", Quoted(text),
-                         " was read as the header; '--header-line 0' reads a "
-                         "file without one");
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(absl::StrCat(
-      Quoted(text), " may be a header or a record: give '--header-line ",
-      first_line_,
-      "' or --key-column NAME for a header, or '--header-line 0' for a "
-      "record"));
 }
 
 // Reads all lines of the first row that is not empty. The delimiter is not
 // known yet, but with any delimiter an open quote continues in the next line.
-absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
-                                             Glance* glance) {
+absl::StatusOr<bool> RowReader::ReadFirstCsvText(std::string* text,
+                                                 Glance* glance) {
   const uint64_t wanted = format_.header_line.value_or(0);
   while (true) {
     const bool open = glance->open();
     const std::string_view end = lines_.line_end();
     LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
-                            lines_.Next({.bytes = max_row_bytes_}));
+                            lines_.Next({.bytes = limits_.bytes}));
     if (found == LineReader::Found::kEnd) {
       if (open || lines_.number() >= wanted) return open;
-      first_line_ = lines_.number();
-      return Bad(absl::StrCat("the file ends here, before the header in line ",
-                              wanted));
+      return EndsBeforeHeader();
     }
     if (!open) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
-        text->size() + lines_.line().size() > max_row_bytes_) {
+        text->size() + lines_.line().size() > limits_.bytes) {
       return Bad("the first row is too long, or has an unterminated quote");
     }
     if (!open) lines_.BeginRecord();
@@ -271,9 +283,9 @@ absl::StatusOr<bool> RowReader::ReadFirstRow(std::string* text,
         continue;
       }
       if (line.find_first_not_of(kDelimiters) == std::string_view::npos) {
-        if (!has_header() && !line.empty()) CountEmptyRow();
+        if (!has_header_ && !line.empty()) CountEmptyRow();
         if (wanted == 0) continue;
-        return Bad("the line of the header is empty");
+        return Bad(kEmptyHeader);
       }
     } else {
       *text += end;
@@ -309,121 +321,153 @@ absl::StatusOr<char> RowReader::DelimiterOf(std::string_view first_row,
                           ": --delimiter says which one is the delimiter"));
 }
 
-absl::Status RowReader::ChooseColumns() {
-  for (size_t i = 0; i < row().size(); ++i) {
-    const std::string_view name =
-        ToStd(absl::StripAsciiWhitespace(ToAbsl(row()[i].text)));
-    if (has_header() && i > 0 && IsPadded(row()[i])) is_padded_ = true;
-    columns_.names.push_back(has_header() ? std::string(name)
-                                          : absl::StrCat(i + 1));
+// Reads the row that --header-line names.
+absl::StatusOr<bool> RowReader::ReadTsvHeader() {
+  while (lines_.number() + 1 < format_.header_line.value_or(0)) {
+    LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
+                            lines_.Next(limits_));
+    if (found == LineReader::Found::kEnd) return EndsBeforeHeader();
   }
-  // Sheets often end with columns that have no name. They may contain anything
-  // if --value-column names the column that is wanted.
-  size_t named = columns_.names.size();
-  while (has_header() && named > 1 && columns_.names[named - 1].empty()) {
-    --named;
+  LISSOM_ASSIGN_OR_RETURN(const bool any, ReadRow());
+  if (!any) return EndsBeforeHeader();
+  if (IsEmptyRow()) return Bad(kEmptyHeader);
+  return true;
+}
+
+// Decides what the first row is, and chooses the columns.
+absl::Status RowReader::Begin(Record* record) {
+  const std::vector<std::string_view> cells = row().Texts();
+  if (is_tsv() && !format_.header_line.has_value()) {
+    LISSOM_RETURN_IF_ERROR(JudgeTsvRow(cells, record));
+    if (!begun_) return absl::OkStatus();
   }
-  columns_.named = named;
-  if (format_.value_column.empty()) columns_.names.resize(named);
-  if (named == 1 && row().size() > 1 && !format_.header_line.has_value() &&
-      format_.key_column != columns_.names[0]) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "only the first of ", row().size(), " columns has a name, ",
-        Quoted(columns_.names[0]),
-        ": if it is a title, '--header-line N' says where the header is"));
+  begun_ = true;
+  LISSOM_RETURN_IF_ERROR(ChooseColumns(cells));
+  // Without a header, a blank in tsv may belong to the data of a dump.
+  if ((has_header_ || !is_tsv()) && delimiter_ != ' ') {
+    padding_ = row().PaddingOf(/*of_all=*/!has_header_);
   }
-  if (named == 2) {
-    const std::vector<std::string>& names = columns_.names;
-    if (IsDumpHeader(names[1], names[0])) columns_.key = {1};
-    found_name_ =
-        IsDumpHeader(names[columns_.key[0]], names[1 - columns_.key[0]]);
+  header_is_quoted_ = row()[0].quoted;
+  if (!BeginsLikeDump(cells)) {
+    dump_.Refute();
+    tsv_fields_.RuleOutEscapes();
   }
-  if (!format_.key_column.empty()) LISSOM_RETURN_IF_ERROR(ChooseKey());
-  if (!format_.value_column.empty()) {
-    LISSOM_ASSIGN_OR_RETURN(columns_.value,
-                            ColumnOf("--value-column", format_.value_column));
-  } else if (columns_.Others() == 1) {
-    size_t other = 0;
-    while (columns_.InKey(other)) ++other;
-    columns_.value = other;
-  } else {
-    return CheckNames();
+  row_->AllowBlanksAroundQuotes(padding_.any());
+  row_->Trim(padding_);
+  return absl::OkStatus();
+}
+
+bool RowReader::BeginsLikeDump(Cells cells) const {
+  if (!has_header_) {
+    return is_tsv() && !ChoosesColumns(format_) && columns_.named() == 2;
+  }
+  // Of the dumps in tsv, only those without escapes can have a header.
+  if (is_tsv() ? format_.tsv_text == TsvText::kEscaped
+               : delimiter_ != format_.delimiter.value_or(',')) {
+    return false;
+  }
+  const std::string& key = format_.key_column;
+  const std::string& value = format_.value_column;
+  return !padding_.any() && cells.size() == 2 &&
+         cells[0] == (key.empty() ? "key" : key) &&
+         cells[1] == (value.empty() ? "value" : value);
+}
+
+// Decides whether tsv has a header, if no option says so. If the row may be a
+// title, it leaves begun_ false, because the header may follow.
+absl::Status RowReader::JudgeTsvRow(Cells cells, Record* record) {
+  if (NamesColumns(format_)) {
+    begun_ = has_header_ = true;
+    return absl::OkStatus();
+  }
+  // MakeRecord rejects a line without a TAB.
+  if (cells.size() == 1 && !ChoosesColumns(format_) && !format_.pad_rows) {
+    return absl::OkStatus();
+  }
+  begun_ = true;
+  const bool is_escaped = !has_quotes() && (row()[0].quoted || row()[1].quoted);
+  const bool has_key_and_value = FindKeyAndValue(cells).has_value();
+  if (is_escaped || !(has_key_and_value || MayBeHeader(cells))) {
+    return absl::OkStatus();
+  }
+  LISSOM_ASSIGN_OR_RETURN(const LineReader::Lookahead following,
+                          lines_.Peek(kLookaheadBytes));
+  if (has_key_and_value && !(following.ends && following.text.empty())) {
+    has_header_ = record->is_header = true;
+    // A dump before 0.9.0 may begin with the entry "key", "value".
+    if (!format_.inferred && format_.tsv_text == TsvText::kEscaped &&
+        cells.size() == 2 && MayFollowKey(cells[0], following.text)) {
+      note_ = AtFirstLine(
+          absl::StrCat(Quoted(lines_.line()),
+                       " was read as the header; '--header-line 0' stores it"));
+    }
+    return absl::OkStatus();
+  }
+  const FirstRow judged = JudgeFirstRow(cells, following.text, following.ends);
+  if (judged == FirstRow::kRecord) return absl::OkStatus();
+  if (judged == FirstRow::kProbablyRecord && !ChoosesColumns(format_)) {
+    note_ = AtFirstLine(absl::StrCat(Quoted(lines_.line()),
+                                     " was stored as a record; '--header-line ",
+                                     first_line_, "' reads it as a header"));
+    return absl::OkStatus();
+  }
+  // The reader continues only if --skip passes over the row.
+  begun_ = !std::ranges::all_of(cells.subspan(1), &std::string_view::empty) ||
+           cells.size() == 1;
+  if (begun_) LISSOM_RETURN_IF_ERROR(ChooseColumns(cells));
+  return absl::AbortedError(AtFirstLine(HeaderOrRecord().message()));
+}
+
+absl::Status RowReader::ChooseColumns(Cells cells) {
+  if (!has_header_ && !ChoosesColumns(format_)) {
+    // A table without a header has more than two columns only by an option.
+    const bool has_two =
+        cells.size() >= 2 &&
+        std::ranges::all_of(cells.subspan(2), &std::string_view::empty);
+    if (has_two || !format_.header_line.has_value() ||
+        (is_tsv() && cells.size() == 1)) {
+      return absl::OkStatus();
+    }
+  }
+  absl::StatusOr<Columns> columns =
+      Columns::Choose(format_, cells, has_header_);
+  absl::Status status = columns.status();
+  if (status.ok()) columns_ = *std::move(columns);
+  if (status.ok() && has_header_) {
+    if (MayHaveJoinedRows()) {
+      status = CheckHasOneMeaning();
+    } else if (!format_.header_line.has_value() &&
+               !columns_.confirms_header()) {
+      status = HeaderOrRecord();
+    }
+  }
+  if (!status.ok()) return StopsTheFile(Bad(status.message()));
+  if (!columns_.left_out().empty()) {
+    note_ = AtFirstLine(absl::StrCat(
+        "only the key and the value were stored, without ", columns_.left_out(),
+        "; '--key-column key' stores all other columns as a JSON object"));
   }
   return absl::OkStatus();
 }
 
-absl::Status RowReader::ChooseKey() {
-  const std::vector<std::string>& names = columns_.names;
-  std::vector<std::string> parts = {format_.key_column};
-  if (std::ranges::find(names, format_.key_column) == names.end()) {
-    parts = absl::StrSplit(format_.key_column, ',');
-  }
-  columns_.key.clear();
-  for (const std::string& part : parts) {
-    LISSOM_ASSIGN_OR_RETURN(columns_.key.emplace_back(),
-                            ColumnOf("--key-column", part));
-  }
-  return absl::OkStatus();
-}
-
-// A column by its name or, if none has it, by its number.
-absl::StatusOr<size_t> RowReader::ColumnOf(const char* option,
-                                           const std::string& name) {
-  const std::vector<std::string>& names = columns_.names;
-  const auto found = std::ranges::find(names, name);
-  uint64_t number = 0;
-  const char* const end = name.data() + name.size();
-  const auto parsed = std::from_chars(name.data(), end, number);
-  const bool is_number = parsed.ec == std::errc() && parsed.ptr == end &&
-                         number > 0 && number <= names.size();
-  if (found != names.end()) {
-    const auto index = static_cast<size_t>(found - names.begin());
-    if (std::find(found + 1, names.end(), name) != names.end()) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(option, ": two columns are called ", Quoted(name),
-                       ": give the column's number instead, counting from 1"));
-    }
-    found_name_ = found_name_ || !is_number;
-    return index;
-  }
-  if (is_number) return static_cast<size_t>(number - 1);
-  std::string all;
-  for (const std::string& one : names) {
-    absl::StrAppend(&all, all.empty() ? "" : ", ", Quoted(one));
-  }
-  return absl::InvalidArgumentError(
-      absl::StrCat(option, ": there is no column ", Quoted(name), "; there ",
-                   names.size() == 1 ? "is " : "are ", all));
-}
-
-// Can an object have a member for each column?
-absl::Status RowReader::CheckNames() const {
-  for (size_t i = 0; i < columns_.names.size(); ++i) {
-    const std::string& name = columns_.names[i];
-    if (columns_.InKey(i) || name.empty()) continue;
-    if (!IsUtf8(name)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          Quoted(name),
-          ", the name of a column, is not UTF-8: --encoding names the encoding "
-          "of the file, for example WINDOWS-1252"));
-    }
-    for (size_t j = i + 1; j < columns_.names.size(); ++j) {
-      if (columns_.InKey(j) || columns_.names[j] != name) continue;
-      return absl::InvalidArgumentError(absl::StrCat(
-          "columns ", i + 1, " and ", j + 1, " are both called ", Quoted(name),
-          ", so the value cannot be an object of all: --value-column takes one "
-          "column"));
-    }
-  }
-  return absl::OkStatus();
+absl::Status RowReader::HeaderOrRecord() const {
+  std::string text = row()[0].text;
+  for (size_t i = 1; i < row().size(); ++i) text += *delimiter_ + row()[i].text;
+  return absl::InvalidArgumentError(absl::StrCat(
+      Quoted(text),
+      " may be a header, a title or a record: give '--header-line ",
+      first_line_,
+      "' or --key-column NAME for a header, '--header-line N' for a later "
+      "header, or '--header-line 0' for a record"));
 }
 
 absl::StatusOr<bool> RowReader::ReadRow() {
   row_->Clear();
+  dump_.DropRow().IgnoreError();  // The row before was broken or skipped.
   do {
     const std::string_view end = lines_.line_end();
     LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
-                            lines_.Next({.bytes = max_row_bytes_}));
+                            lines_.Next(limits_));
     if (found == LineReader::Found::kEnd) {
       if (!row().open()) return false;
       row_->Clear();
@@ -438,16 +482,20 @@ absl::StatusOr<bool> RowReader::ReadRow() {
     }
     if (row().size() == 0) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
-        row().bytes() + lines_.line().size() > max_row_bytes_) {
+        row().bytes() + lines_.line().size() > limits_.bytes) {
       row_.emplace(*delimiter_, is_plain());  // This frees its memory, too.
-      return Bad(absl::StrCat("the row is longer than ", max_row_bytes_,
-                              " bytes, or has an unterminated quote"));
+      row_->AllowBlanksAroundQuotes(padding_.any());
+      return Bad(
+          absl::StrCat("the row is longer than ", limits_.bytes, " bytes",
+                       has_quotes() ? ", or has an unterminated quote" : ""));
     }
     if (row().open()) {
       row_->AddLineEnd(end);
     } else {
       lines_.BeginRecord();
     }
+    if (!begun_ && IsQuotedTsvHeader()) format_.tsv_text = TsvText::kQuoted;
+    if (!has_quotes() && !is_plain()) return SplitTsvLine();
     const absl::Status added = row_->AddLine(lines_.line());
     if (!added.ok()) {
       row_->Clear();
@@ -466,13 +514,46 @@ absl::StatusOr<bool> RowReader::ReadRow() {
   return true;
 }
 
+// A program that quotes the names of its columns also quotes its data.
+bool RowReader::IsQuotedTsvHeader() const {
+  if (format_.tsv_text != TsvText::kEscaped || format_.escapes ||
+      format_.header_line == 0 || !lines_.line().starts_with('"')) {
+    return false;
+  }
+  Row header('\t', /*plain=*/false);
+  return header.AddLine(lines_.line()).ok() && !header.open() &&
+         (has_header_ || NamesColumns(format_) ||
+          FindKeyAndValue(header.Texts()));
+}
+
+absl::StatusOr<bool> RowReader::SplitTsvLine() {
+  absl::Status status = lines_.CheckText(lines_.line());
+  if (status.ok()) status = tsv_fields_.Split(lines_.line(), &*row_);
+  if (!status.ok()) return Bad(status.message());
+  return true;
+}
+
+// Dumps before 0.9.0 write the empty key with an empty value as one TAB, which
+// is otherwise an empty row. That key is the first or the last of a dump.
+absl::StatusOr<bool> RowReader::IsEmptyEntry() {
+  if (!is_tsv() || has_quotes() || has_header_ || lines_.line() != "\t") {
+    return false;
+  }
+  if (format_.escapes) return true;
+  const bool is_first = lines_.number() == 1;
+  if (!dump_.MayHaveEmptyKey(is_first)) return false;
+  LISSOM_ASSIGN_OR_RETURN(const LineReader::Lookahead following,
+                          lines_.Peek(is_first ? kLookaheadBytes : 1));
+  if (!is_first) return following.ends;
+  return MayFollowKey("", following.text) &&
+         (format_.header_line == 0 || BeginsWithRecord(following.text));
+}
+
 // In a file that was written without quoting, a text may begin with a quote. It
 // then takes in the following rows, up to a text that ends with a quote. The
 // sign of this is that the lines of the row have as many delimiters as a row.
 bool RowReader::MayHaveJoinedRows() const {
-  const bool found_tab = delimiter_ == '\t' && !format_.delimiter.has_value();
-  if (lines_.number() == first_line_ || format_.tsv_text != TsvText::kEscaped ||
-      !(format_.inferred || found_tab)) {
+  if (lines_.number() == first_line_ || format_.tsv_text != TsvText::kEscaped) {
     return false;
   }
   std::string text = row()[0].text;
@@ -482,7 +563,7 @@ bool RowReader::MayHaveJoinedRows() const {
   if (delimiter_ == '\t') {
     return static_cast<size_t>(std::ranges::count(text, '\t')) >= row().size();
   }
-  const size_t fields = std::max(row().size(), columns_.named);
+  const size_t fields = std::max(row().size(), columns_.named());
   for (const absl::string_view line :
        absl::StrSplit(text, absl::ByAnyChar("\r\n"), absl::SkipEmpty())) {
     const auto count =
@@ -492,181 +573,114 @@ bool RowReader::MayHaveJoinedRows() const {
   return true;
 }
 
+// Files that were joined have a header each.
+bool RowReader::RepeatsHeader() const {
+  if (!has_header_) {
+    const std::string_view cells[] = {row()[0].text, row()[1].text};
+    return !format_.header_line.has_value() && !row()[0].quoted &&
+           FindKeyAndValue(cells).has_value();
+  }
+  for (size_t i = 0; i < columns_.named(); ++i) {
+    if (row()[i].text != columns_.names()[i]) return false;
+  }
+  return row()[0].quoted == header_is_quoted_;
+}
+
+// Returns an error that applies unless the file is a dump.
 absl::Status RowReader::CheckHasOneMeaning() const {
   if (MayHaveJoinedRows()) {
+    return absl::InvalidArgumentError(absl::StrCat(
+        "a quoted field spans ", lines_of_error(),
+        " lines; each of its lines could be a row: --quotes reads them as one "
+        "row, and --plain as several"));
+  }
+  // SplitTsvLine has checked the text before it decoded the escapes.
+  for (size_t i = 0; i < row().size() && (has_quotes() || is_plain()); ++i) {
+    LISSOM_RETURN_IF_ERROR(lines_.CheckText(row()[i].text));
+  }
+  if (RepeatsHeader()) {
     return absl::InvalidArgumentError(
-        "each of its lines could be a row: --quotes reads them as one row, and "
-        "--plain as several");
+        has_header_ ? "this row repeats the header: --skip-bad skips it"
+                    : "this row may be a header: --skip-bad skips it, "
+                      "'--header-line N' reads it as one, and '--header-line "
+                      "0' stores it");
   }
-  if (!format_.inferred) return absl::OkStatus();
-  bool repeats_header = has_header() && !is_tsv();
-  for (size_t i = 0; i < row().size(); ++i) {
-    const std::string& text = row()[i].text;
-    LISSOM_RETURN_IF_ERROR(lines_.CheckText(text));
-    if (is_padded_ && IsPadded(row()[i])) {
-      return absl::InvalidArgumentError(
-          absl::StrCat(Quoted(text),
-                       " begins with a blank, like a name in the header: "
-                       "remove such blanks, "
-                       "or give --format to store them"));
-    }
-    if (i < columns_.named && text != columns_.names[i]) repeats_header = false;
-  }
-  if (!repeats_header) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      "this row repeats the header: --skip-bad skips it, and --format stores "
-      "it");
+  if (columns_.HasKey(row())) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the key is empty", is_plain() ? ""
+                          : has_quotes()
+                              ? "; if that is intended, write it as \"\""
+                              : "; if that is intended, write it as \\x"));
 }
 
 absl::Status RowReader::CheckFieldCount() const {
-  const size_t columns = columns_.names.size();
+  const size_t columns = columns_.names().size();
   if (row().size() == 1 && columns > 1 && !format_.pad_rows) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "there is no ", NameOf(*delimiter_), " in ", Quoted(row()[0].text)));
+    const char* const advice =
+        !begun_ ? "; --format csv reads commas and semicolons, and --skip N "
+                  "skips a title"
+        : !has_quotes() && row()[0].text.ends_with('"')
+            ? "; --quotes reads quoted fields of several lines"
+            : "";
+    return absl::InvalidArgumentError(
+        absl::StrCat("there is no ", NameOf(*delimiter_), " in ",
+                     Quoted(row()[0].text), advice));
   }
-  if (row().size() < columns_.named && !format_.pad_rows) {
+  if (row().size() < columns_.named() && !format_.pad_rows) {
     return absl::InvalidArgumentError(absl::StrCat(
-        "the row has ", row().size(), " fields for ", columns_.named,
+        "the row has ", row().size(), " fields for ", columns_.named(),
         " columns: --pad-rows reads the last ones as empty"));
   }
   for (size_t i = columns; i < row().size(); ++i) {
     if (row()[i].text.empty()) continue;
-    const char* const advice =
-        is_tsv()       ? "; --key-column reads more than two columns"
-        : has_header() ? "; if the header is in a later line, give "
-                         "'--header-line N'"
-                       : "";
-    return absl::InvalidArgumentError(
-        absl::StrCat("the row has ", row().size(), " fields, but ",
-                     is_tsv()       ? "a record has "
-                     : has_header() ? "the header names only "
-                                    : "the first row has only ",
-                     columns, ": a text with ", NameOf(*delimiter_),
-                     is_plain() ? " in it cannot be read with --plain"
-                                : " in it must be in quotes",
-                     advice));
+    const bool is_pair =
+        !has_header_ && !ChoosesColumns(format_) && columns == 2;
+    return absl::InvalidArgumentError(absl::StrCat(
+        "the row has ", row().size(), " fields, but ",
+        is_pair       ? "a record has "
+        : has_header_ ? "the header names only "
+                      : "the first row has only ",
+        columns,
+        has_quotes() ? absl::StrCat(": a text with ", NameOf(*delimiter_),
+                                    " in it must be in quotes")
+                     : "",
+        is_pair       ? "; --key-column reads more than two columns"
+        : has_header_ ? "; if the header is in a later line, give "
+                        "'--header-line N'"
+                      : ""));
   }
   return absl::OkStatus();
 }
 
 absl::Status RowReader::MakeRecord(Record* record) {
-  LISSOM_RETURN_IF_ERROR(CheckFieldCount());
-  LISSOM_RETURN_IF_ERROR(MakeKey(&record->key));
-  record->value.clear();
-  if (columns_.value.has_value()) {
-    record->value = row()[*columns_.value].text;
-  } else if (columns_.Others() > 0) {
-    LISSOM_RETURN_IF_ERROR(AppendObject(&record->value));
+  absl::Status doubt = CheckHasOneMeaning();
+  // A dump in csv quotes both fields of such a row, but not of its header.
+  if (has_quotes() && row()[0].quoted && row()[1].quoted &&
+      (!format_.inferred || (has_header_ && !header_is_quoted_))) {
+    dump_.NeedsAnyDump(std::move(doubt));
+  } else {
+    dump_.NeedsNamedDump(std::move(doubt));
   }
-  return CheckSizes(format_, record->key.size(), record->value.size());
+  absl::Status made = CheckFieldCount();
+  if (made.ok()) made = columns_.MakeRecord(*row_, record);
+  if (made.ok()) {
+    made = CheckSizes(format_, record->key.size(), record->value.size());
+  }
+  if (made.ok()) return dump_.EndRow(record->key, first_line_);
+  // An ambiguity may be the cause of the error.
+  if (const absl::Status cause = dump_.DropRow(); !cause.ok()) {
+    return Bad(cause.message());
+  }
+  if (lines_.number() == first_line_) return Bad(made.message());
+  return Bad(absl::StrCat("a quoted field spans ", lines_of_error(), " lines; ",
+                          made.message(), PlainAdvice()));
 }
-
-absl::Status RowReader::MakeKey(std::string* key) const {
-  key->clear();
-  bool given = false;
-  for (size_t i = 0; i < columns_.key.size(); ++i) {
-    const Row::Field& field = row()[columns_.key[i]];
-    given = given || !field.text.empty() || field.quoted;
-    if (i > 0) *key += '/';
-    *key += field.text;
-  }
-  if (given) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      is_plain() ? "the key is empty"
-                 : "the key is empty; if that is intended, write it as \"\"");
-}
-
-absl::Status RowReader::AppendObject(std::string* json) const {
-  *json += '{';
-  for (size_t i = 0; i < columns_.names.size(); ++i) {
-    if (columns_.InKey(i)) continue;
-    const std::string& name = columns_.names[i];
-    const std::string& text = row()[i].text;
-    if (name.empty()) {
-      if (text.empty()) continue;
-      return absl::InvalidArgumentError(
-          absl::StrCat("there is ", Quoted(text), " in column ", i + 1,
-                       ", which has no name for an object: --value-column "
-                       "takes one column"));
-    }
-    if (!IsUtf8(text)) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          Quoted(text),
-          " is not UTF-8, as an object must be: --encoding names the encoding "
-          "of the file, for example WINDOWS-1252"));
-    }
-    if (json->size() > 1) *json += ',';
-    AppendJsonString(name, json);
-    *json += ':';
-    AppendJsonString(text, json);
-  }
-  *json += '}';
-  return absl::OkStatus();
-}
-
-// Fields in quotes where they need them.
-class RowWriter final : public RecordWriter {
- public:
-  explicit RowWriter(const RecordFormat& format)
-      : delimiter_(format.name == "tsv" ? '\t'
-                                        : format.delimiter.value_or(',')),
-        needs_header_(format.name == "csv" && format.header_line != 0),
-        key_name_(format.key_column.empty() ? "key" : format.key_column),
-        value_name_(format.value_column.empty() ? "value"
-                                                : format.value_column) {}
-
-  absl::Status Add(std::string_view key, std::string_view value,
-                   std::string* text) override {
-    AddHeader(text);
-    AppendRow(key, value, text);
-    return absl::OkStatus();
-  }
-  void Finish(std::string* text) override { AddHeader(text); }
-
- private:
-  void AddHeader(std::string* text) {
-    if (!std::exchange(needs_header_, false)) return;
-    AppendRow(key_name_, value_name_, text);
-  }
-
-  void AppendRow(std::string_view key, std::string_view value,
-                 std::string* text) {
-    AppendField(key, key.empty(), text);
-    *text += delimiter_;
-    AppendField(value, false, text);
-    *text += '\n';
-  }
-
-  // With `quote`, the field is quoted even if it need not be.
-  void AppendField(std::string_view field, bool quote,
-                   std::string* text) const {
-    const char signs[] = {delimiter_, '"', '\n', '\r'};
-    if (!quote && MayBegin(field) &&
-        field.find_first_of(std::string_view(signs, sizeof(signs))) ==
-            std::string_view::npos) {
-      *text += field;
-      return;
-    }
-    *text += '"';
-    for (const char c : field) text->append(c == '"' ? 2 : 1, c);
-    *text += '"';
-  }
-
-  const char delimiter_;
-  bool needs_header_;
-  const std::string key_name_;
-  const std::string value_name_;
-};
 
 }  // namespace
 
 std::unique_ptr<RecordReader> NewRowReader(const RecordFormat& format,
                                            LineReader& lines) {
   return std::make_unique<RowReader>(format, lines);
-}
-
-std::unique_ptr<RecordWriter> NewRowWriter(const RecordFormat& format) {
-  return std::make_unique<RowWriter>(format);
 }
 
 }  // namespace lissom::tools

@@ -21,9 +21,6 @@ absl::Status BadRecord(const LineReader& lines, uint64_t line,
 // it looks like a byte-order mark, or like a compressed file.
 bool MayBegin(std::string_view text);
 
-// Are these the names that `dump` gives to the columns, in any case?
-bool IsDumpHeader(std::string_view first, std::string_view second);
-
 // Returns an error that says which of the two is over its limit, and by how
 // much, or OK.
 absl::Status CheckSizes(const RecordFormat& format, size_t key_bytes,
@@ -33,7 +30,7 @@ std::unique_ptr<RecordReader> NewStanzaReader(const RecordFormat& format,
                                               LineReader& lines);
 std::unique_ptr<RecordWriter> NewStanzaWriter(const RecordFormat& format);
 
-// csv, and tsv with quotes.
+// These are for csv and tsv.
 std::unique_ptr<RecordReader> NewRowReader(const RecordFormat& format,
                                            LineReader& lines);
 std::unique_ptr<RecordWriter> NewRowWriter(const RecordFormat& format);

@@ -26,6 +26,15 @@ class Row {
   struct Field {
     std::string text;
     bool quoted = false;
+    // Whether there are blanks before and after its quotes.
+    bool blank_before = false;
+    bool blank_after = false;
+  };
+  // Which blanks around the fields are not data, as in "a, b" or "a ; b".
+  struct Padding {
+    bool before = false;
+    bool after = false;
+    bool any() const { return before || after; }
   };
 
   Row(char delimiter, bool plain) : delimiter_(delimiter), plain_(plain) {}
@@ -37,20 +46,35 @@ class Row {
   // The end of a line within quotes. Requires: open().
   void AddLineEnd(std::string_view line_end);
 
+  // Adds an empty field, for a caller that splits the line itself.
+  Field& NewField();
+
+  // Makes AddLine skip blanks before an opening and after a closing quote.
+  void AllowBlanksAroundQuotes(bool allow) { allows_blanks_ = allow; }
+  // Returns the blanks next to any delimiter or, with `of_all`, next to all.
+  Padding PaddingOf(bool of_all) const;
+  // Removes such blanks from the fields that are not quoted.
+  void Trim(Padding padding);
+
   // Is there a quote whose end must come in the next line?
   bool open() const { return open_; }
   size_t size() const { return size_; }
   size_t bytes() const { return bytes_; }  // Of the text that was added.
   // Returns field `i`, or an empty field if `i` is past the last one.
   const Field& operator[](size_t i) const;
+  std::vector<std::string_view> Texts() const;
+  // Exchanges the text of field `i` with *text, if there is such a field.
+  void SwapText(size_t i, std::string* text);
   // True if there is nothing but delimiters.
   bool empty() const;
 
  private:
-  Field& NewField();
+  // Returns where the blanks at `at` end, if blanks are allowed.
+  size_t SkipBlanks(std::string_view line, size_t at) const;
 
   const char delimiter_;
   const bool plain_;
+  bool allows_blanks_ = false;
   // The first size_ are those of the row; the others keep their memory.
   std::vector<Field> fields_;
   size_t size_ = 0;

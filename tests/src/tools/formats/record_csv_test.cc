@@ -28,23 +28,24 @@ TEST(Tsv, BackslashesAndQuotesAreWhatTheOptionSays) {
       ReadAll({.name = "tsv", .tsv_text = TsvText::kQuoted}, text),
       (Entries{
           {"k1", "C:\\temp\\new"}, {"k2", "he said \"hi\""}, {"k3", "plain"}}));
-  EXPECT_EQ(ReadAll({.name = "tsv"}, text),
+  EXPECT_EQ(ReadAll({.name = "tsv", .escapes = true}, text),
             (Entries{{"k1", "C:\temp\new"},
                      {"k2", "\"he said \"\"hi\"\"\""},
                      {"k3", "plain"}}));
 }
 
-TEST(Tsv, WithoutAFormatARecordWithTwoMeaningsIsRejected) {
+TEST(Tsv, ARecordWithTwoMeaningsIsRejected) {
   const RecordFormat format = {.name = "tsv", .inferred = true};
   for (const auto& [line, flag] : Entries{{"a\tC:\\temp\\new", "--plain"},
-                                          {"a\tcaf\\xC3\\xA9", "--format tsv"},
                                           {"\"a\"\t\"b\"", "--quotes"},
                                           {"a\t\"two\nb\tlines\"", "--quotes"},
-                                          {"Key\tValue", "--skip 1"},
-                                          {"\tx", "--format tsv"}}) {
+                                          {"Key\tValue", "--header-line"},
+                                          {"\tx", "\\x"}}) {
     EXPECT_THAT(FirstError(format, line),
                 AllOf(StartsWith("in:1: "), HasSubstr(flag)));
-    EXPECT_EQ(FirstError({.name = "tsv"}, line), "");
+    EXPECT_EQ(
+        FirstError({.name = "tsv", .escapes = true, .header_line = 0}, line),
+        "");
   }
   EXPECT_EQ(
       ReadAll(format,
@@ -52,16 +53,19 @@ TEST(Tsv, WithoutAFormatARecordWithTwoMeaningsIsRejected) {
       (Entries{{"a", "C:\\Users\\new"}, {"b", "\"A\" Street"}, {"c", "5\""}}));
 }
 
-TEST(Tsv, TheEmptyEntryNeedsAFormatInBothDirections) {
+TEST(Tsv, TheEmptyEntryNeedsEscapesOrQuotes) {
   const Entries empty = {{"", ""}};
-  for (const TsvText how : {TsvText::kEscaped, TsvText::kPlain}) {
-    RecordFormat format = {.name = "tsv", .tsv_text = how};
+  for (const TsvText how : {TsvText::kEscaped, TsvText::kQuoted}) {
+    const RecordFormat format = {
+        .name = "tsv", .inferred = true, .tsv_text = how};
     EXPECT_EQ(ReadAll(format, WriteAll(format, empty)), empty);
-    format.inferred = true;
-    std::string text;
-    EXPECT_THAT(NewRecordWriter(format)->Add("", "", &text).ToString(),
-                HasSubstr("--format tsv"));
   }
+  const RecordFormat plain = {.name = "tsv", .tsv_text = TsvText::kPlain};
+  std::string text;
+  EXPECT_THAT(NewRecordWriter(plain)->Add("", "", &text).ToString(),
+              HasSubstr("omit --plain"));
+  // This is how 0.8.0 wrote it.
+  EXPECT_EQ(WithoutNote(ReadAll(plain, "\t\n")), empty);
 }
 
 TEST(Formulas, AreEscapedInTsvAndNeedAChoiceElsewhere) {
@@ -95,7 +99,7 @@ TEST(Tsv, ADumpIsReadWithoutRemarks) {
 TEST(Tsv, PlainHoldsWhatItCanGiveBack) {
   const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
   const Entries entries = {{"", "x"}, {"C:\\x", "\"a\" \\t"}, {"\x80", "\xFF"}};
-  EXPECT_EQ(ReadAll(format, WriteAll(format, entries)), entries);
+  EXPECT_EQ(WithoutNote(ReadAll(format, WriteAll(format, entries))), entries);
   std::string text;
   const auto writer = NewRecordWriter(format);
   EXPECT_EQ(writer->Add("a\tb", "", &text).code(),
@@ -128,7 +132,7 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
   format.value_column = "1";
   // Numbers do not confirm that the first row is a header.
   EXPECT_THAT(ReadAll(format, kPeople).back().second,
-              HasSubstr("was read as the header"));
+              HasSubstr("may be a header"));
   format.header_line = 1;
   EXPECT_EQ(ReadAll(format, kPeople),
             (Entries{{"London, UK", "1"}, {"New York", "2"}}));
@@ -139,7 +143,7 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
                       "are 'id', 'name', 'city'"}}));
 }
 
-TEST(Csv, WithoutAFormatTheFirstRowMustBeKnownToBeAHeader) {
+TEST(Csv, TheFirstRowMustBeKnownToBeAHeader) {
   const RecordFormat format = {.name = "csv", .inferred = true};
   EXPECT_THAT(ReadAll(format, "otter,urchins\npanda,bamboo\n"),
               ::testing::ElementsAre(
@@ -154,20 +158,14 @@ TEST(Csv, WithoutAFormatTheFirstRowMustBeKnownToBeAHeader) {
             expected);
 }
 
-TEST(Csv, WithoutAFormatARowWithTwoMeaningsIsRejected) {
-  for (const char* text : {"key, value\na, 1\n", "key,value\nkey,value\n"}) {
-    EXPECT_THAT(FirstError({.name = "csv", .inferred = true}, text),
-                AllOf(StartsWith("in:2: "), HasSubstr("--format")));
-    EXPECT_EQ(FirstError({.name = "csv"}, text), "");
-  }
+TEST(Csv, WithoutAFormatARepeatedHeaderIsRejected) {
+  const std::string text = "key,value\nkey,value\n";
+  EXPECT_THAT(FirstError({.name = "csv", .inferred = true}, text),
+              AllOf(StartsWith("in:2: "), HasSubstr("--skip-bad")));
+  EXPECT_EQ(FirstError({.name = "csv"}, text), "");  // It may be a dump.
 }
 
-TEST(Csv, WithAFormatTheFirstRowIsTheHeader) {
-  const Entries read = ReadAll({.name = "csv"}, "a,1\nb,2\n");
-  ASSERT_EQ(read.size(), 2u);
-  EXPECT_EQ(read[0], (std::pair<std::string, std::string>("b", "2")));
-  EXPECT_THAT(read[1].second, AllOf(HasSubstr("in:1: 'a,1' was read as"),
-                                    HasSubstr("--header-line 0")));
+TEST(Csv, AnOptionSaysThatThereIsNoHeader) {
   EXPECT_EQ(ReadAll({.name = "csv", .header_line = 0}, "a,1\nb,2\n"),
             (Entries{{"a", "1"}, {"b", "2"}}));
   EXPECT_EQ(ReadAll({.name = "csv", .header_line = 0}, "a,1,x\n"),
@@ -314,11 +312,13 @@ TEST(Csv, RowsThatAQuoteMayHaveJoinedAreRejected) {
   format.tsv_text = TsvText::kQuoted;
   EXPECT_EQ(ReadAll(format, commas)[0].first, "1");
   // With a row that lacks its last field.
-  EXPECT_THAT(FirstError({.name = "csv"}, "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
+  EXPECT_THAT(FirstError({.name = "csv", .header_line = 1},
+                         "k\ta\tb\n1\t\"x\n2\ty\"\tz\n"),
               in_line("in:2: "));
-  // A dump has commas, unless it was given a delimiter.
-  EXPECT_THAT(FirstError({.name = "csv"}, tabs), in_line("in:2: "));
-  EXPECT_EQ(ReadAll({.name = "csv"}, commas)[0].first, "1");
+  for (const std::string& text : {tabs, commas}) {
+    EXPECT_THAT(FirstError({.name = "csv", .header_line = 1}, text),
+                in_line("in:2: "));
+  }
 }
 
 TEST(Csv, OrdinaryTextsOfSeveralLinesAreRead) {

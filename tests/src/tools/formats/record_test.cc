@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -36,6 +37,10 @@ TEST_P(AnyBytes, ReadBack) {
       const uint64_t most = random.Uniform(50) == 0 ? 100'000 : 60;
       entries.emplace_back(RandomBytes(random, 30), RandomBytes(random, most));
     }
+    // A database gives each key once, in order.
+    const std::map<std::string, std::string> sorted(entries.begin(),
+                                                    entries.end());
+    entries.assign(sorted.begin(), sorted.end());
     RecordFormat format = FormatOf(GetParam());
     // Only tsv with escapes can write a formula so that it is text.
     if (format.name != "tsv" || format.tsv_text != TsvText::kEscaped) {
@@ -43,7 +48,8 @@ TEST_P(AnyBytes, ReadBack) {
     }
     format.hex = random.Uniform(2) == 0;
     const std::string text = WriteAll(format, entries);
-    ASSERT_EQ(ReadAll(format, text), entries) << text.substr(0, 1000);
+    ASSERT_EQ(WithoutNote(ReadAll(format, text)), entries)
+        << text.substr(0, 1000);
   }
 }
 
@@ -255,7 +261,7 @@ TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
       ReadAll(format, "12345\tv\nk\t12345678901\n" + long_line + "\t\nk\tv\n"),
       (Entries{{"!", "in:1: the key has 5 bytes, but the limit is 4"},
                {"!", "in:2: the value has 11 bytes, but the limit is 10"},
-               {"!", "in:3: the line is longer than 312 bytes"},
+               {"!", "in:3: the row is longer than 312 bytes"},
                {"k", "v"}}));
   format.name = "deb822";
   EXPECT_EQ(ReadAll(format, "Package: k\n\nPackage:k\n\nPackage:" + long_line +

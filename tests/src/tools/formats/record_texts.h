@@ -38,12 +38,17 @@ inline Entries ReadAll(const RecordFormat& format, const std::string& text,
       if (!absl::IsInvalidArgument(more.status())) break;
     } else if (!*more) {
       break;
-    } else {
+    } else if (!record.is_header) {
       entries.emplace_back(record.key, record.value);
     }
   }
   if (!reader->Note().empty()) entries.emplace_back("(note)", reader->Note());
   std::fclose(file);
+  return entries;
+}
+
+Entries WithoutNote(Entries entries) {
+  if (!entries.empty() && entries.back().first == "(note)") entries.pop_back();
   return entries;
 }
 
