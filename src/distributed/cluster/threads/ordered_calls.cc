@@ -19,8 +19,8 @@
 namespace lissom::cluster {
 namespace {
 
-// A write whose result is unknown may still take effect, so the writes behind
-// it must not. Without time they fail, and write nothing.
+// The calls behind one that has timed out may depend on it, and it may still
+// take effect, so they must not run. Without time they fail, and write nothing.
 void EndTimeOf(OrderedCalls::Batch& batch) {
   for (TaggedCall& call : batch.calls) call.timeout = absl::ZeroDuration();
 }
@@ -208,13 +208,18 @@ void OrderedCalls::TakeAnswers(Time now, Output* output) {
     Blocked& stream = it->second;
     absl::StatusOr<Reply>& reply =
         std::get<ClientAnswer>(answer.message.body).reply;
+    // The calls behind a put that found no space still run, to free some.
+    const bool has_timed_out =
+        absl::IsUnknown(reply.status()) ||
+        (absl::IsUnavailable(reply.status()) && stream.since <= now &&
+         !IsFinalSpaceRefusal(reply.status()));
     for (; !stream.later.empty(); stream.later.pop_back()) {
       Batch& batch = stream.later.back();
       const absl::Duration waited = std::max(
           absl::ZeroDuration(), now - std::max(batch.arrived, stream.since));
       for (TaggedCall& call : batch.calls) call.timeout -= waited;
       if (reply.ok() && stream.since > now) batch.arrived = now;  // Space came.
-      if (absl::IsUnknown(reply.status())) EndTimeOf(batch);
+      if (has_timed_out) EndTimeOf(batch);
       queue_.push_front({.batch = std::move(batch)});
     }
     if (!reply.ok()) reply = CopyOf(reply.status());

@@ -52,6 +52,11 @@ class Reader {
   // Requires: the last result was not a kProtocolError.
   std::optional<Request> Read(std::string_view* input);
 
+  // Whether Read has taken only a part of a command.
+  bool is_inside_command() const {
+    return arguments_left_ != 0 || !line_.empty();
+  }
+
   // If `input` begins with an array that is complete and well-formed, takes it,
   // and appends views of its strings to `arguments`. Otherwise returns false,
   // and leaves the input to Read; it may have appended some.

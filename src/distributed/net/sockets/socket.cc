@@ -142,6 +142,11 @@ absl::StatusOr<std::optional<std::string_view>> Socket::Receive(
                                 size < 0 ? 0 : static_cast<size_t>(size)));
 }
 
+bool Socket::has_input() const {
+  int bytes = 0;
+  return ioctl(descriptor_, SIOCINQ, &bytes) == 0 && bytes > 0;
+}
+
 absl::StatusOr<size_t> Socket::Send(std::string_view bytes) const {
   const ssize_t size =
       send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);

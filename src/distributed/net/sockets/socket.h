@@ -53,6 +53,8 @@ class Socket {
   // the peer sends nothing more.
   absl::StatusOr<std::optional<std::string_view>> Receive(
       std::span<char> buffer) const;
+  // Whether Receive would return bytes.
+  bool has_input() const;
   // Returns how many bytes the system has taken, which may be none.
   absl::StatusOr<size_t> Send(std::string_view bytes) const;
   void EndSending() const;

@@ -72,6 +72,8 @@ class Stream : public Watch::Waiter,
 
   // Asks for input. Received follows once, or Ended.
   void Read();
+  // Whether bytes have arrived that Read has not passed on yet.
+  bool has_input() const { return !closed_ && socket_->has_input(); }
   // Returns true if the system has taken all bytes at once. Otherwise Written
   // follows. Reports no event before it returns. Requires: !writing().
   bool Write(std::string bytes);

@@ -35,24 +35,20 @@ bool TakeSlot(const cluster::Call& call, bool writes,
   return true;
 }
 
-}  // namespace
-
-bool IsTimeoutOfCall(const absl::Status& status) {
-  return absl::IsUnknown(status) || absl::IsDeadlineExceeded(status) ||
-         (absl::IsUnavailable(status) && !cluster::IsFinalSpaceRefusal(status));
+// The error of a command that waited behind a call with this `status`.
+absl::Status FailureBehind(const absl::Status& status) {
+  return absl::UnavailableError(
+      absl::StrCat("an earlier command of this connection has failed: ",
+                   cluster::CauseOf(status)));
 }
+
+}  // namespace
 
 size_t ValueBytesOf(const CallResult& result) {
   if (!result.ok()) return 0;
   size_t bytes = result->value.has_value() ? result->value->size() : 0;
   for (const std::string& value : result->values) bytes += value.size();
   return bytes;
-}
-
-absl::Status FailureBehind(const absl::Status& status) {
-  return absl::UnavailableError(
-      absl::StrCat("an earlier command of this connection has failed: ",
-                   cluster::CauseOf(status)));
 }
 
 void CallOrder::Add(const Origin& origin, cluster::Call&& call,
@@ -77,6 +73,7 @@ void CallOrder::Dispatch(const Rules& rules,
   rules_ = rules;
   for (; first_new_ != steps_.next(); ++first_new_) {
     Step& step = steps_[first_new_];
+    if (step.state == Step::State::kDone) continue;
     if (!rules.alone || LargeBytesOf(step.call, rules.large_keys) != 0) {
       if (sent_alone_ > 0 || !Enqueue(first_new_)) break;
       continue;
@@ -189,10 +186,15 @@ void CallOrder::Take(cluster::TaggedResult& result, HasRoom has_room,
     --sent_alone_;
     step.state = Step::State::kDone;
     bytes_ -= step.bytes;
+    if (IsTimeoutOfCall(result.reply.status())) Stop(result.reply.status());
     deliver(step.origin, result.reply);
   } else {
     TakeOfKey(step.key_hash, result.reply, has_room, deliver);
   }
+  PopFinished();
+}
+
+void CallOrder::PopFinished() {
   while (!steps_.empty() && steps_.front().state == Step::State::kDone) {
     steps_.Pop();
   }
@@ -263,6 +265,7 @@ void CallOrder::TakeReplies(KeyQueue& queue, const cluster::Reply& reply,
 
 void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
                             Deliver deliver) {
+  const uint64_t key_hash = steps_[queue.first].key_hash;
   for (size_t i = 0; i < queue.sent; ++i) {
     Step& step = Dequeue(queue);
     const bool has_not_written =
@@ -275,9 +278,37 @@ void CallOrder::TakeFailure(KeyQueue& queue, const absl::Status& status,
   if (!IsTimeoutOfCall(status)) return;
   const absl::Status behind = FailureBehind(status);
   while (queue.size > 0) Finish(Dequeue(queue), behind, deliver);
-  for (; strict_ && first_new_ != steps_.next(); ++first_new_) {
-    Finish(steps_[first_new_], behind, deliver);
+  if (strict_) return Stop(status);
+  if (stop_error_.ok()) stop_error_ = behind;
+  stopped_keys_.insert(key_hash);
+}
+
+void CallOrder::Stop(const absl::Status& timeout) {
+  if (stop_error_.ok()) stop_error_ = FailureBehind(timeout);
+  stops_all_keys_ = true;
+}
+
+// While calls may come back, steps behind first_new_ may be under way.
+bool CallOrder::FailStopped(Deliver deliver) {
+  if (stop_error_.ok() || (awaits_values_ && sent_alone_ > 0)) return false;
+  bool has_failed = false;
+  for (uint64_t number = first_new_; number != steps_.next(); ++number) {
+    Step& step = steps_[number];
+    if (step.state == Step::State::kNew &&
+        (stops_all_keys_ || stopped_keys_.contains(Hash64(step.call.key)))) {
+      Finish(step, stop_error_, deliver);
+      has_failed = true;
+    }
+    if (number == first_new_ && step.state == Step::State::kDone) ++first_new_;
   }
+  PopFinished();
+  return has_failed;
+}
+
+void CallOrder::Resume() {
+  stop_error_ = absl::OkStatus();
+  stops_all_keys_ = false;
+  stopped_keys_ = absl::flat_hash_set<uint64_t>();
 }
 
 CallOrder::Step& CallOrder::Dequeue(KeyQueue& queue) {

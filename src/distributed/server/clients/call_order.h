@@ -3,12 +3,16 @@
 // A server that is alone keeps their order itself, so all go at once, except
 // for large calls, which must pass LargeCalls. Otherwise each key has at most
 // one call under way. The commands that wait for a key then travel as one
-// request, and each request has the whole timeout. If it times out, the calls
-// behind it fail without being made: it may still take effect, and they must
-// not overtake it. If a full disk refuses it, its commands are sent one by one.
+// request, and each request has the whole timeout. If a full disk refuses it,
+// its commands are sent one by one.
 //
 // Calls on different keys run at the same time, unless the order is strict.
 // Then a command also waits for all earlier commands on other keys.
+//
+// A timeout stops the connection, because later calls may depend on the one
+// that has failed, which may also still take effect. Until Resume, each call
+// that would have waited for it fails without being made, even if it is added
+// later.
 //
 // The size of a reply is not known in advance. So a read whose reply finds no
 // room is made again when all earlier calls have their results. On a server
@@ -30,6 +34,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -41,10 +46,6 @@
 
 namespace lissom::server {
 
-// The error of a command that waited behind a call with this `status`.
-absl::Status FailureBehind(const absl::Status& status);
-// Whether a call with this result has waited in vain for other servers.
-bool IsTimeoutOfCall(const absl::Status& status);
 // The bytes of its values, siblings included.
 size_t ValueBytesOf(const CallResult& result);
 
@@ -80,6 +81,18 @@ class CallOrder {
   void Dispatch(const Rules& rules, std::vector<cluster::TaggedCall>* calls);
   // Takes the result of such a call. Each added call is delivered once.
   void Take(cluster::TaggedResult& result, HasRoom has_room, Deliver deliver);
+
+  // Stops the calls on all keys, after a timeout of something other than a
+  // call.
+  void Stop(const absl::Status& timeout);
+  // Fails the added calls that are stopped, and returns whether there were any.
+  // Call it before each Dispatch.
+  bool FailStopped(Deliver deliver);
+  // The error of the stopped calls. It is OK if the connection is not stopped.
+  const absl::Status& stop_error() const { return stop_error_; }
+  // Whether the connection is stopped, and no call can come back any more.
+  bool may_resume() const { return !stop_error_.ok() && sent_alone_ == 0; }
+  void Resume();
 
   bool empty() const { return steps_.empty(); }
   size_t bytes() const { return bytes_ + steps_.size() * sizeof(Step); }
@@ -128,11 +141,12 @@ class CallOrder {
                    Deliver deliver);
   Step& Dequeue(KeyQueue& queue);
   void Finish(Step& step, CallResult result, Deliver deliver);
+  void PopFinished();
 
   const uint64_t stream_;
   const absl::Duration timeout_;
   Ring<Step> steps_;
-  uint64_t first_new_ = 0;  // This step and all later ones are kNew.
+  uint64_t first_new_ = 0;  // Steps from here on are kNew, or were stopped.
   size_t bytes_ = 0;        // Of the steps that are not done.
   size_t sent_alone_ = 0;
   bool awaits_values_ = false;  // No call may follow those.
@@ -143,6 +157,10 @@ class CallOrder {
   std::vector<uint64_t> unsent_;  // The queues that have no call under way.
   // The command that all queued steps belong to, if there is one.
   uint64_t only_command_ = kNoCommand;
+
+  absl::Status stop_error_;
+  bool stops_all_keys_ = false;
+  absl::flat_hash_set<uint64_t> stopped_keys_;  // By hash.
 };
 
 }  // namespace lissom::server

@@ -12,6 +12,7 @@ ClientStream::ClientStream(net::Loop& loop, const net::StreamOptions& options,
     : Stream(loop, options),
       conversation_(std::move(conversation)),
       owner_(std::move(owner)),
+      pipeline_timer_(loop, [this] { Step([this] { return Schedule(); }); }),
       stall_timer_(loop, [this] {
         const std::shared_ptr<Stream> self = shared_from_this();
         Step([this] { return CheckStall(); });
@@ -43,6 +44,7 @@ void ClientStream::Continue() {
 void ClientStream::Send() {
   is_scheduled_ = false;
   Step([this] {
+    if (conversation_->is_stopped()) FindEndOfPipeline();
     WriteAnswers();
     return AwaitMore();
   });
@@ -79,6 +81,16 @@ absl::Status ClientStream::Schedule() {
   owner_.schedule(std::static_pointer_cast<ClientStream>(shared_from_this()));
   is_scheduled_ = true;
   return absl::OkStatus();
+}
+
+void ClientStream::FindEndOfPipeline() {
+  using MoreInput = Conversation::MoreInput;
+  if (!unread_.empty() || pipeline_timer_.waits()) return;
+  MoreInput more = has_input() ? MoreInput::kWaiting : MoreInput::kNotNow;
+  if (input_ended_) more = MoreInput::kNever;
+  if (conversation_->AwaitsRestOfPipeline(more)) {
+    pipeline_timer_.Start(Conversation::kPipelinePause);
+  }
 }
 
 // Answers that become ready during a write are sent together after it.

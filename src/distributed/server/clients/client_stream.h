@@ -68,6 +68,7 @@ class ClientStream final : public net::Stream {
 
   absl::Status Schedule();
   void ReadCommands(std::string_view arrived);
+  void FindEndOfPipeline();
   void WriteAnswers();
   absl::Status AwaitMore();
   absl::Status CheckStall();
@@ -80,6 +81,7 @@ class ClientStream final : public net::Stream {
   bool input_ended_ = false;  // No further input counts.
   bool is_scheduled_ = false;
   bool may_continue_ = false;  // Since the conversation has last read.
+  net::Timer pipeline_timer_;  // For Conversation::kPipelinePause.
   net::Timer stall_timer_;
   uint64_t sent_before_stall_ = 0;
   std::optional<uint64_t> stalled_at_;  // total_sent(), when it last stalled.

@@ -17,8 +17,19 @@ constexpr size_t kCallBytes = 512;
 // Of one command of a client that has not authenticated.
 constexpr size_t kMaxStrangerBytes = size_t{16} << 10;
 
-// The number in the tag of a late reply. No call has it.
+// The numbers in the tags of a late reply, and of the timeout that may come
+// before it. No call has them.
 constexpr uint64_t kLateReplyNumber = ~uint64_t{0};
+constexpr uint64_t kLateTimeoutNumber = kLateReplyNumber - 1;
+
+// If this much input has piled up, TCP's flow control may have held more back.
+constexpr size_t kBacklogBytes = size_t{32} << 10;
+
+LateResult FailedResult(const absl::Status& why) {
+  LateResult result = {.reply = {}, .failure = why};
+  resp::Writer(&result.reply).Error(CallErrorText(why));
+  return result;
+}
 
 // Passes a late reply on, or an error if the work ends without one.
 class AwaitedReply {
@@ -28,17 +39,23 @@ class AwaitedReply {
   ~AwaitedReply() {
     if (sink_ == nullptr) return;
     Quietly([this] {
-      Take("-UNKNOWN it may have been written: the command was given up\r\n");
+      Take(FailedResult(absl::UnknownError("the command was given up")));
     });
   }
   AwaitedReply(const AwaitedReply&) = delete;
   AwaitedReply& operator=(const AwaitedReply&) = delete;
 
-  void Take(std::string reply) {
+  void Take(LateResult late) {
     if (sink_ == nullptr) return;
     std::vector<cluster::TaggedResult> results;
-    results.push_back({.tag = {.stream = stream_, .number = kLateReplyNumber},
-                       .reply = cluster::Reply{.value = std::move(reply)}});
+    if (IsTimeoutOfCall(late.failure)) {
+      results.push_back(
+          {.tag = {.stream = stream_, .number = kLateTimeoutNumber},
+           .reply = std::move(late.failure)});
+    }
+    results.push_back(
+        {.tag = {.stream = stream_, .number = kLateReplyNumber},
+         .reply = cluster::Reply{.value = std::move(late.reply)}});
     std::exchange(sink_, nullptr)->Take(std::move(results));
   }
 
@@ -47,11 +64,11 @@ class AwaitedReply {
   const uint64_t stream_;
 };
 
-// Takes the place of a late reply that could overtake a call.
+// Takes the place of a late reply that a timeout has stopped. It names no
+// failure, because the conversation may have resumed when it begins.
 LateReply FailedLateReply(const absl::Status& why) {
-  std::string reply;
-  resp::Writer(&reply).Error(CallErrorText(why));
-  return [reply](absl::Duration, const TakeReply& take) { take(reply); };
+  return [reply = FailedResult(why).reply](
+             absl::Duration, const TakeReply& take) { take({reply}); };
 }
 
 }  // namespace
@@ -71,16 +88,17 @@ void Conversation::Read(std::string_view* input) {
   meter_.Reset();
   // Much output is sent before more is made, so that it needs little memory.
   const size_t enough = replies_.bytes() + kMaxBytes;
-  while (true) {
-    if (makes_calls_ && order_.bytes() < kMaxBytes) {
-      MakeNextCall();
-      continue;
-    }
-    if (!wants_input() || replies_.bytes() >= enough) break;
-    const std::optional<resp::Request> request = ReadRequest(input);
-    if (!request.has_value()) break;
-    Run(*request);
-    while (!input->empty() && RunPipelinedReads(input, enough)) {
+  const size_t offered = input->size();
+  do {
+    RunCommands(input, enough);
+  } while (order_.FailStopped(
+      [this](const CallOrder::Origin& origin, CallResult& error) {
+        TakeResult(origin, error);
+      }));
+  if (is_stopped()) {
+    stopped_bytes_ += offered - input->size();
+    if (late_ != nullptr && !late_may_overtake_) {
+      late_ = FailedLateReply(order_.stop_error());
     }
   }
   is_paused_ = !order_.empty() && IsBehind();
@@ -97,6 +115,37 @@ void Conversation::Read(std::string_view* input) {
   }
   if (late_ != nullptr && entries_.size() == 1) BeginLateReply();
   meter_.Reset();
+}
+
+void Conversation::RunCommands(std::string_view* input, size_t enough) {
+  while (true) {
+    if (makes_calls_ && order_.bytes() < kMaxBytes) {
+      MakeNextCall();
+      continue;
+    }
+    if (!wants_input() || replies_.bytes() >= enough) return;
+    const std::optional<resp::Request> request = ReadRequest(input);
+    if (!request.has_value()) return;
+    Run(*request);
+    while (!input->empty() && RunPipelinedReads(input, enough)) {
+    }
+  }
+}
+
+// If a client never pauses, a long pipeline cannot be told from a stream of
+// independent commands. Ending the conversation is safe for both.
+bool Conversation::AwaitsRestOfPipeline(MoreInput more) {
+  if (!order_.may_resume() || makes_calls_) return false;
+  if (more != MoreInput::kNever && !ended_) {
+    if (more == MoreInput::kWaiting) return true;
+    const bool may_follow = std::exchange(stopped_bytes_, 0) >= kBacklogBytes ||
+                            reader_.is_inside_command();
+    if (may_follow && ++pipeline_pauses_ <= kMaxPipelinePauses) return true;
+    ended_ = may_follow;
+  }
+  order_.Resume();
+  pipeline_pauses_ = 0;
+  return false;
 }
 
 // A client that has not given a password cannot make the server keep much.
@@ -265,10 +314,13 @@ void Conversation::BeginLateReply() {
   const LateReply begin = std::exchange(late_, nullptr);
   const auto awaited = std::make_shared<AwaitedReply>(deps_.sink, session_.id);
   begin(deps_.timeout,
-        [awaited](std::string reply) { awaited->Take(std::move(reply)); });
+        [awaited](LateResult late) { awaited->Take(std::move(late)); });
 }
 
 void Conversation::Finish(cluster::TaggedResult result) {
+  if (result.tag.number == kLateTimeoutNumber) {
+    return order_.Stop(result.reply.status());
+  }
   if (result.tag.number == kLateReplyNumber) {
     awaits_late_reply_ = false;
     return Complete(entries_.front(), *std::move(result.reply->value));
@@ -288,10 +340,6 @@ void Conversation::TakeResult(const CallOrder::Origin& origin,
                               CallResult& result) {
   Entry& entry = entries_[origin.command];
   const bool has_value = result.ok() && result->value.has_value();
-  if (late_ != nullptr && !late_may_overtake_ &&
-      absl::IsUnknown(result.status())) {
-    late_ = FailedLateReply(FailureBehind(result.status()));
-  }
   const size_t bytes = ValueBytesOf(result);
   recent_reply_bytes_ = std::max(recent_reply_bytes_ / 2, bytes);
   if (entry.calls == nullptr && has_value) {

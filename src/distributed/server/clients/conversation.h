@@ -13,6 +13,12 @@
 // A late reply begins when all earlier commands are done, and the next command
 // waits for it, because each may ask about what the other changes.
 //
+// After a timeout, the rest of the client's pipeline fails (CallOrder). The
+// protocol does not mark the end of a pipeline, so the conversation holds its
+// answers back until the client has stopped sending. A command that arrives
+// until then was sent without knowledge of the timeout, and a retry always
+// comes later.
+//
 // Memory: no command is read while the calls under way take kMaxBytes, or while
 // the ReplyBuffer is full. A call counts with the size of recent replies, and
 // with at least 16 KiB for each value that it may return. Reads whose replies
@@ -59,6 +65,12 @@ class Conversation {
   static constexpr size_t kMaxBytes = size_t{1} << 20;
   static constexpr size_t kManyCommands = 4096;  // Of all clients.
   static constexpr size_t kFewCommands = 16;
+  // See AwaitsRestOfPipeline.
+  static constexpr absl::Duration kPipelinePause = absl::Milliseconds(100);
+  static constexpr int kMaxPipelinePauses = 20;
+
+  // Whether the client has sent bytes that the server has not received yet.
+  enum class MoreInput : uint8_t { kNotNow, kWaiting, kNever };
 
   // What all conversations of a server share. It outlives them.
   struct Deps {
@@ -91,9 +103,19 @@ class Conversation {
   void Read(std::string_view* input);
   void Finish(cluster::TaggedResult result);
 
+  // Whether a timeout has stopped the client's pipeline.
+  bool is_stopped() const { return !order_.stop_error().ok(); }
+  // While it is stopped, call this whenever Read has taken all input. If it
+  // returns true, the client may still be sending the pipeline, so call it next
+  // after kPipelinePause. If the client is still sending after
+  // kMaxPipelinePauses, the conversation ends.
+  bool AwaitsRestOfPipeline(MoreInput more);
+
   // Returns answers to send now, but perhaps not all. They count against the
   // limits until Sent is called, which may give their emptied string back.
-  std::string TakeOutput() { return replies_.Take(); }
+  std::string TakeOutput() {
+    return is_stopped() && !replies_.is_full() ? "" : replies_.Take();
+  }
   void Sent(std::string buffer = {}) { replies_.Sent(std::move(buffer)); }
 
   // Whether it can take more commands now.
@@ -107,7 +129,8 @@ class Conversation {
   // Whether Read would make calls that have waited for room for their replies.
   bool wants_to_go_on() const { return is_paused_ && !IsBehind(); }
   const ReplyBuffer& replies() const { return replies_; }
-  // Whether the client's last command was read: QUIT, or a protocol error.
+  // Whether the client's last command was read, such as QUIT or one with a
+  // protocol error.
   bool ended() const { return ended_; }
   // Whether every command was answered and its answer sent.
   bool idle() const { return entries_.empty() && replies_.bytes() == 0; }
@@ -131,6 +154,8 @@ class Conversation {
 
   // Whether the client must take replies before more are made.
   bool IsBehind() const { return replies_.is_full() && replies_.has_output(); }
+  // It stops when the replies have `enough` bytes.
+  void RunCommands(std::string_view* input, size_t enough);
   std::optional<resp::Request> ReadRequest(std::string_view* input);
   void Run(const resp::Request& request);
   void RunOnOneKey(const CommandInfo& command, commands::Arguments args,
@@ -165,6 +190,9 @@ class Conversation {
   // Of calls. It halves with each smaller one, and a new client begins slowly.
   size_t recent_reply_bytes_ = kMaxBytes / 8;
   uint64_t seed_;
+  // While it is stopped: the pauses so far, and the input since the last one.
+  int pipeline_pauses_ = 0;
+  size_t stopped_bytes_ = 0;
 
   bool ended_ = false;
   bool is_paused_ = false;  // The last Read has made no calls, for IsBehind.

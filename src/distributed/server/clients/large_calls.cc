@@ -6,7 +6,6 @@
 #include "src/distributed/cluster/calls/call_rules.h"
 #include "src/distributed/cluster/wire/call_errors.h"
 #include "src/distributed/net/resp/writer.h"
-#include "src/distributed/server/clients/call_order.h"
 #include "src/distributed/server/context/key_calls.h"
 #include "src/distributed/types/request.h"
 

@@ -41,11 +41,11 @@ std::string ErrorText(const absl::Status& status) {
 }
 
 // Encodes `text`, or its error, as a reply.
-std::string ReplyOf(const absl::StatusOr<std::string>& text) {
+LateResult ReplyOf(const absl::StatusOr<std::string>& text) {
   std::string reply;
   resp::Writer writer(&reply);
   text.ok() ? writer.Simple(*text) : writer.Error(ErrorText(text.status()));
-  return reply;
+  return {std::move(reply), text.status()};
 }
 
 // --- Changes -----------------------------------------------------------------
@@ -161,7 +161,10 @@ void BeginWait(Invocation& call,
   call.answer.late = [await, wanted](absl::Duration timeout,
                                      const TakeReply& take) {
     await(wanted.value_or(timeout), [take](const absl::Status& status) {
-      take(ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status));
+      // Clients poll with short waits, so a timeout must not stop their other
+      // commands.
+      take({ReplyOf(status.ok() ? absl::StatusOr<std::string>("OK") : status)
+                .reply});
     });
   };
 }

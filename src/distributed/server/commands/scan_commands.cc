@@ -117,7 +117,7 @@ class WalkCommand : public std::enable_shared_from_this<WalkCommand> {
       reply = std::string();
       out.Error(ErrorOf(result));
     }
-    if (!reply.empty()) take_reply_(std::move(reply));
+    if (!reply.empty()) take_reply_({std::move(reply), result.status});
   }
 
   resp::Protocol protocol_ = resp::Protocol::kResp2;

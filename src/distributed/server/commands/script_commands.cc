@@ -24,8 +24,7 @@ namespace lissom::server {
 namespace {
 
 constexpr std::string_view kScriptHasWaited =
-    "TRYAGAIN nothing was written: the script timed out while it waited for "
-    "other scripts";
+    "the script timed out while it waited for other scripts";
 
 // Runs a script outside of MULTI. It fetches the first declared key. If the
 // script turns to another one first, it begins again with that.
@@ -65,7 +64,9 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
 
   absl::Status Run(commands::Key* key) {
     const absl::Duration now = parts_.clock->Monotonic();
-    if (now >= end_) return GivenUp(kScriptHasWaited);
+    if (now >= end_) {
+      return absl::DeadlineExceededError(ToAbsl(kScriptHasWaited));
+    }
     const std::string name = key_.value_or("");
     return script_->Run(name, key, now + scripts::kMaxScriptTime, &reply_);
   }
@@ -85,7 +86,7 @@ class Evaluation : public std::enable_shared_from_this<Evaluation> {
         reply_.clear();
         resp::Writer(&reply_).Error(GivenUpOrCallError(status));
       }
-      take_(std::move(reply_));
+      take_({std::move(reply_), status});
     });
   }
 
@@ -112,26 +113,30 @@ void RunEval(Invocation& call) {
 }
 
 // Returns the reply of SCRIPT LOAD, which must begin before `end`.
-std::string LoadScript(Scripts& all,
-                       const std::shared_ptr<const scripts::Script>& script,
-                       Clock& clock, absl::Duration end) {
+LateResult LoadScript(Scripts& all,
+                      const std::shared_ptr<const scripts::Script>& script,
+                      Clock& clock, absl::Duration end) {
   std::string reply;
   resp::Writer out(&reply);
   const absl::Duration now = clock.Monotonic();
-  scripts::Interpreter::Outcome outcome = {.stop = kScriptHasWaited};
-  if (now < end) {
-    outcome = all.interpreter.Run({.script = *script,
-                                   .clock = clock,
-                                   .deadline = now + scripts::kMaxScriptTime},
-                                  out);
+  if (now >= end) {
+    const absl::Status late =
+        absl::DeadlineExceededError(ToAbsl(kScriptHasWaited));
+    out.Error(CallErrorText(late));
+    return {std::move(reply), late};
   }
+  const scripts::Interpreter::Outcome outcome =
+      all.interpreter.Run({.script = *script,
+                           .clock = clock,
+                           .deadline = now + scripts::kMaxScriptTime},
+                          out);
   if (!outcome.stop.empty()) {
     out.Error(outcome.stop);
   } else if (outcome.has_compiled) {
     all.cache.Add(script, /*is_loaded=*/true);
     out.String(script->sha);
   }
-  return reply;
+  return {std::move(reply)};
 }
 
 void RunScriptLoad(Invocation& call) {

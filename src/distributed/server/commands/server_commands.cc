@@ -277,7 +277,7 @@ void AnswerWithKeyspace(Invocation& call, const std::string& text) {
   call.answer.late = [reply, keyspace = server.keyspace](
                          absl::Duration, const TakeReply& take) {
     keyspace->Refresh(
-        [reply, take](const KeyspaceInfo& fresh) { take(reply(fresh)); });
+        [reply, take](const KeyspaceInfo& fresh) { take({reply(fresh)}); });
   };
 }
 

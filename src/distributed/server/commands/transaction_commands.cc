@@ -163,7 +163,7 @@ class Transaction final : public CommandQueue {
     call.answer.late_may_overtake = true;
     call.answer.late = [keyspace = call.server.keyspace](
                            absl::Duration, const TakeReply& take) {
-      keyspace->Refresh([take](const KeyspaceInfo&) { take("+QUEUED\r\n"); });
+      keyspace->Refresh([take](const KeyspaceInfo&) { take({"+QUEUED\r\n"}); });
     };
   }
 
@@ -302,7 +302,7 @@ void RunWatch(Invocation& call) {
       std::string reply;
       resp::Writer out(&reply);
       result.ok() ? out.Ok() : out.Error(CallErrorText(result.status()));
-      take(std::move(reply));
+      take({std::move(reply), result.status()});
     });
   };
 }

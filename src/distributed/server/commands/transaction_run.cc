@@ -60,8 +60,17 @@ class TransactionRun : public std::enable_shared_from_this<TransactionRun> {
       std::string reply;
       resp::Writer out(&reply, self->plan_->protocol());
       self->plan_->Write(out);
-      self->take_(std::move(reply));
+      self->take_({std::move(reply), self->FirstTimeout()});
     });
+  }
+
+  // Returns OK if no batch has timed out.
+  absl::Status FirstTimeout() const {
+    for (size_t index = 0; index < plan_->size(); ++index) {
+      const absl::Status& status = plan_->batch(index).status;
+      if (IsTimeoutOfCall(status)) return status;
+    }
+    return absl::OkStatus();
   }
 
   void Begin(size_t index) {

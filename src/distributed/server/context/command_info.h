@@ -17,6 +17,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "src/distributed/cluster/wire/message.h"
 #include "src/distributed/net/resp/writer.h"
@@ -27,6 +28,13 @@
 
 namespace lissom::server {
 
+struct LateResult {
+  std::string reply;
+  // Why the command has failed, if it has. After a timeout (IsTimeoutOfCall),
+  // the commands behind it in a pipeline fail too.
+  absl::Status failure = absl::OkStatus();
+};
+
 // A LateReply starts work that would delay other clients, and does not block.
 // It calls `take` once with the reply, in this thread or another. That happens
 // within about `timeout`, unless the command specifies its own timeout.
@@ -34,7 +42,7 @@ namespace lissom::server {
 // It is started in the clients' thread, when all earlier commands of its
 // connection are done. Later ones are not run before its reply. It copies what
 // it needs of the Session and the ServerFacts, which may be gone by then.
-using TakeReply = std::function<void(std::string reply)>;
+using TakeReply = std::function<void(LateResult)>;
 using LateReply =
     std::function<void(absl::Duration timeout, const TakeReply& take)>;
 
@@ -46,7 +54,7 @@ struct Answer {
   std::string reply;
   std::unique_ptr<KeyCalls> calls;
   LateReply late;
-  // `late` also runs after a write of the connection has ended as unknown.
+  // `late` also runs after an earlier command of its pipeline has timed out.
   bool late_may_overtake = false;
   bool close = false;  // Close the connection when the answer has been sent.
   const CommandInfo* command = nullptr;  // Null: there is no such command.

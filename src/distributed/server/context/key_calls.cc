@@ -49,6 +49,11 @@ std::unique_ptr<KeyCalls> CallsOf(std::vector<cluster::Call> calls,
   return std::make_unique<ListedCalls>(std::move(calls), std::move(write));
 }
 
+bool IsTimeoutOfCall(const absl::Status& status) {
+  return absl::IsUnknown(status) || absl::IsDeadlineExceeded(status) ||
+         (absl::IsUnavailable(status) && !cluster::IsFinalSpaceRefusal(status));
+}
+
 std::string CallErrorText(const absl::Status& status) {
   switch (status.code()) {
     case absl::StatusCode::kInvalidArgument:

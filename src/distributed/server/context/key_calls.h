@@ -57,6 +57,9 @@ inline constexpr char kEventualDbAdvice[] =
     ". The eventual database gets its number from --eventual-db when a "
     "cluster is created";
 
+// Whether a call with this result has waited unsuccessfully for other servers.
+bool IsTimeoutOfCall(const absl::Status& status);
+
 // The error for a failed call. It says whether the call has written nothing
 // ("TRYAGAIN", "ERR") or may have written something ("UNKNOWN").
 std::string CallErrorText(const absl::Status& status);

@@ -47,7 +47,7 @@ class FetchedRead : public std::enable_shared_from_this<FetchedRead> {
       if (status.ok()) return;
       std::string reply;
       resp::Writer(&reply).Error(CallErrorText(status));
-      self->take_(std::move(reply));
+      self->take_({std::move(reply), status});
     });
   }
 
@@ -114,7 +114,7 @@ class FetchedRead : public std::enable_shared_from_this<FetchedRead> {
       reply.shrink_to_fit();
       out.Error(commands::kReplyTooLarge);
     }
-    take_(std::move(reply));
+    take_({std::move(reply)});
   }
 
   const commands::Command& command_;

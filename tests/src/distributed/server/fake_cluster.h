@@ -343,9 +343,17 @@ class TestConnection {
     return Hear();
   }
 
-  // Does all that is possible without sending a reply. Returns how many bytes
-  // have not been read yet.
+  // Does all that is possible without sending a reply, and lets the pipeline
+  // end. Returns how many bytes have not been read yet.
   size_t Say(std::string_view bytes) {
+    SayPart(bytes);
+    while (unread_.empty() && conversation_.AwaitsRestOfPipeline(
+                                  Conversation::MoreInput::kNotNow)) {
+    }
+    return unread_.size();
+  }
+  // Like Say, but more of the pipeline may follow.
+  void SayPart(std::string_view bytes) {
     unread_ += bytes;
     for (bool has_moved = true; has_moved;) {
       std::string_view rest = unread_;
@@ -357,7 +365,6 @@ class TestConnection {
         has_moved = true;
       }
     }
-    return unread_.size();
   }
   std::string Hear() {
     std::string heard;

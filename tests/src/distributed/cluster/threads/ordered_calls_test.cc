@@ -1,5 +1,5 @@
-// How OrderedCalls reads. The order of its results is tested in
-// node_keys_test.cc and tests/src/distributed/cluster/sim.
+// How OrderedCalls reads, and what a timeout stops. The order of its results is
+// tested in node_keys_test.cc and tests/src/distributed/cluster/sim.
 #include "src/distributed/cluster/threads/ordered_calls.h"
 
 #include <cstddef>
@@ -29,8 +29,10 @@ class CountingStore final : public Store {
 
  protected:
   absl::StatusOr<std::optional<std::string>> Read(
-      const std::string& /*key*/) override {
+      const std::string& key) override {
     reads_.push_back(1);
+    if (key.ends_with("unreadable"))
+      return absl::UnavailableError("the disk does not answer");
     return std::nullopt;
   }
   void ReadCached(std::span<const std::string> keys, Taker take) override {
@@ -50,23 +52,24 @@ class CountingStore final : public Store {
   std::vector<size_t> reads_;
 };
 
-class OkResults final : public ResultSink {
+class ResultCodes final : public ResultSink {
  public:
   void Take(std::vector<TaggedResult> results) override {
-    for (const TaggedResult& result : results) EXPECT_OK(result.reply);
-    count_ += results.size();
+    for (const TaggedResult& result : results) {
+      codes_.push_back(result.reply.status().code());
+    }
   }
-  size_t count() const { return count_; }
+  const std::vector<absl::StatusCode>& codes() const { return codes_; }
 
  private:
-  size_t count_ = 0;
+  std::vector<absl::StatusCode> codes_;
 };
 
 class OrderedCallsTest : public testing::Test {
  protected:
   // Sets so many keys of one partition in one turn. Returns the store's reads.
   std::vector<size_t> ReadsOfSets(size_t count) {
-    const auto results = std::make_shared<OkResults>();
+    const auto results = std::make_shared<ResultCodes>();
     std::vector<OrderedCalls::Batch> batches(1);
     batches[0].sink = results;
     for (size_t i = 0; i < count; ++i) {
@@ -78,16 +81,18 @@ class OrderedCallsTest : public testing::Test {
                                   .alone = true});
     }
     calls_.Add(std::move(batches));
-    Output output;
-    worker_.Step(kNow, {}, {}, &output);
-    calls_.Run(worker_, store_, kNow, &output);
-    EXPECT_OK(store_.Commit());
-    calls_.Deliver();
-    EXPECT_EQ(results->count(), count);
+    RunTurn(kNow);
+    EXPECT_EQ(results->codes(), std::vector(count, absl::StatusCode::kOk));
     return store_.TakeReads();
   }
+  void RunTurn(Time now) {
+    Output output;
+    worker_.Step(now, {}, {}, &output);
+    calls_.Run(worker_, store_, now, &output);
+    EXPECT_OK(store_.Commit());
+    calls_.Deliver();
+  }
 
- private:
   static constexpr Time kNow = absl::Seconds(1);
 
   std::shared_ptr<Map> map_ =
@@ -103,6 +108,28 @@ TEST_F(OrderedCallsTest, ReadsTheRecordsOfABatchTogether) {
   EXPECT_THAT(ReadsOfSets(1), ElementsAre(1));
   EXPECT_THAT(ReadsOfSets(16), ElementsAre(16));
   EXPECT_THAT(ReadsOfSets(70), ElementsAre(32, 32, 6));
+}
+
+TEST_F(OrderedCallsTest, ATimeoutStopsACallThatStillHasTime) {
+  ReadsOfSets(1);  // Gets a ballot.
+  const auto results = std::make_shared<ResultCodes>();
+  const auto add = [&](Call::Kind kind, const char* key, Time now) {
+    std::vector<OrderedCalls::Batch> batches(1);
+    batches[0].sink = results;
+    batches[0].arrived = now;
+    batches[0].calls.push_back({.tag = {.stream = 1},
+                                .call = {.kind = kind, .key = key, .value = ""},
+                                .timeout = absl::Seconds(2),
+                                .alone = true});
+    calls_.Add(std::move(batches));
+    RunTurn(now);
+  };
+  add(Call::Kind::kIncrement, "{k}unreadable", kNow);
+  add(Call::Kind::kDelete, "{k}old", kNow + absl::Seconds(1));
+  ASSERT_THAT(results->codes(), ElementsAre());
+  RunTurn(kNow + absl::Seconds(2));
+  EXPECT_THAT(results->codes(), ElementsAre(absl::StatusCode::kUnavailable,
+                                            absl::StatusCode::kUnavailable));
 }
 
 }  // namespace

@@ -276,6 +276,24 @@ TEST_F(ClientPortTest, AnswersAClientThatHasEndedSending) {
   EXPECT_EQ(client->ReadToTheEnd(), "$-1\r\n:1\r\n");
 }
 
+// Most of the pipeline is still in the socket when its first command times out.
+TEST_F(ClientPortTest, ATimeoutStopsCommandsThatWereNotReadYet) {
+  options_.facts.order_by_connection = true;
+  Open();
+  const auto client = Connect();
+  EXPECT_EQ(client->Ask("set old 1"), "+OK\r\n");
+  cluster_.Hold();
+  std::string input = "set new 1\r\n";
+  for (int i = 0; i < 8000; ++i) input += "get other\r\n";
+  client->Send(input + "del old\r\necho last\r\n");
+  ASSERT_TRUE(cluster_.AwaitWaiting(1));
+  cluster_.Hold(false);
+  cluster_.AnswerOne(0, absl::UnavailableError("why"));
+  EXPECT_TRUE(
+      client->ReadTo("last\r\n").ends_with("failed: why\r\n$4\r\nlast\r\n"));
+  EXPECT_EQ(client->Ask("del old"), ":1\r\n");
+}
+
 TEST_F(ClientPortTest, ClosesAfterAProtocolError) {
   Open();
   cluster_.Hold();

@@ -150,6 +150,112 @@ TEST_F(ConversationTest, NothingOvertakesAWriteThatHasTimedOut) {
   EXPECT_THAT(waits_, IsEmpty());
 }
 
+std::string Repeat(const std::string& text, int count) {
+  std::string all;
+  for (int i = 0; i < count; ++i) all += text;
+  return all;
+}
+
+TEST_F(ConversationTest, ATimeoutStopsTheRestOfThePipeline) {
+  const std::string set_in_script =
+      "EVAL \"redis.call('set', KEYS[1], 1)\" 1 new\r\n";
+  const std::string failing[] = {"SET new 1\r\n",
+                                 "MSET new 1\r\n",
+                                 set_in_script,
+                                 "MULTI\r\n" + set_in_script + "EXEC\r\n",
+                                 "WATCH new\r\nUNWATCH\r\n",
+                                 "SUNION new other\r\n"};
+  const std::string deleting[] = {
+      "DEL old\r\n",
+      "EVAL \"redis.call('del', KEYS[1])\" 1 old\r\n",
+      "WATCH old\r\nMULTI\r\nDEL old\r\nEXEC\r\n",
+      Repeat("GET other\r\n", 100) + "DEL old\r\n",
+      Repeat("SET other " + std::string(50'000, 'v') + "\r\n", 30) +
+          "DEL old\r\n",
+      "DEL" + Repeat(" other", 5000) + " old\r\n"};
+  for (const std::string& first : failing) {
+    for (const std::string& rest : deleting) {
+      SCOPED_TRACE(first + rest.substr(0, 40));
+      ServerFacts facts;
+      facts.order_by_connection = true;
+      Start(facts);
+      Ask("SET old 1");
+      Say(first + rest);
+      Finish(0, absl::UnavailableError("why"));
+      EXPECT_THAT(Ask(""), testing::HasSubstr("has failed: why"));
+      EXPECT_TRUE(conversation().idle());
+      EXPECT_EQ(Ask("DEL old"), ":1\r\n");
+    }
+  }
+}
+
+TEST_F(ConversationTest, InTheOrderOfKeysATimeoutStopsOnlyItsKey) {
+  Say("SET a 1\r\n" + Repeat("GET b\r\n", 100) + "SET a 2\r\nSET c 3\r\n");
+  Finish(0, absl::UnknownError("why"));
+  EXPECT_THAT(Ask(""), testing::EndsWith("has failed: why\r\n+OK\r\n"));
+  EXPECT_EQ(Ask("MGET a c"), "*2\r\n$-1\r\n$1\r\n3\r\n");
+}
+
+TEST_F(ConversationTest, OnASingleServerATimeoutStopsTheCallsNotYetMade) {
+  cluster().set_mode(kAlone);
+  Say("SET new 1\r\n" + Repeat("GET b\r\n", 100) + "SET later 1\r\n");
+  Finish(0, absl::UnavailableError("why"));
+  EXPECT_THAT(Ask(""), testing::EndsWith("has failed: why\r\n"));
+  EXPECT_EQ(Ask("EXISTS later"), ":0\r\n");
+}
+
+class StoppedPipelineTest : public ConversationTest {
+ protected:
+  using MoreInput = Conversation::MoreInput;
+
+  StoppedPipelineTest() {
+    Say("SET a 1\r\n");
+    cluster().AnswerOne(0, absl::UnavailableError("why"));
+    client_->SayPart("");
+  }
+  // Returns whether the conversation expects more after these bytes.
+  bool AwaitsMoreAfter(const std::string& bytes,
+                       MoreInput more = MoreInput::kNotNow) {
+    client_->SayPart(bytes);
+    EXPECT_EQ(conversation().TakeOutput(), "");
+    return conversation().AwaitsRestOfPipeline(more);
+  }
+
+  const std::string backlog_ = "SET a " + std::string(40'000, 'v') + "\r\n";
+};
+
+TEST_F(StoppedPipelineTest, HoldsTheErrorBackUntilTheClientHasSentAll) {
+  EXPECT_TRUE(AwaitsMoreAfter("", MoreInput::kWaiting));
+  EXPECT_TRUE(AwaitsMoreAfter(backlog_));
+  EXPECT_TRUE(AwaitsMoreAfter("DEL"));
+  EXPECT_FALSE(AwaitsMoreAfter(" a\r\n"));
+  EXPECT_THAT(calls(), IsEmpty());
+  EXPECT_THAT(Hear(), testing::MatchesRegex("(-TRYAGAIN [^\r]*\r\n){3}"));
+  EXPECT_EQ(Ask("INCR a"), ":1\r\n");
+}
+
+TEST_F(StoppedPipelineTest, EndsIfTheClientNeverPauses) {
+  for (int i = 0; i < Conversation::kMaxPipelinePauses; ++i) {
+    EXPECT_TRUE(AwaitsMoreAfter(backlog_));
+  }
+  EXPECT_FALSE(AwaitsMoreAfter(backlog_));
+  EXPECT_TRUE(conversation().ended());
+  EXPECT_THAT(Ask("DEL a"), testing::EndsWith("has failed: why\r\n"));
+  EXPECT_EQ(cluster().calls(), 1U);
+}
+
+TEST_F(StoppedPipelineTest, DoesNotWaitForAClientThatHasEndedSending) {
+  EXPECT_FALSE(AwaitsMoreAfter(backlog_ + "DEL", MoreInput::kNever));
+  EXPECT_THAT(conversation().TakeOutput(), testing::StartsWith("-TRYAGAIN"));
+}
+
+TEST_F(ConversationTest, AFullDiskDoesNotStopThePipelineBehindAScript) {
+  Say("EVAL \"redis.call('set', KEYS[1], 1)\" 1 a\r\nINCR b\r\n");
+  Finish(0);
+  Finish(0, cluster::FullDiskRefusal(1));
+  EXPECT_THAT(Ask(""), testing::EndsWith("go on\r\n:1\r\n"));
+}
+
 TEST_F(ConversationTest, AFullDiskRefusesOnlyThePutOfAPipeline) {
   Ask("SET a 1");
   Say("SET a 22\r\nGET a\r\n");

@@ -76,7 +76,7 @@ class CommandsTest : public testing::Test {
     std::string reply;
     if (answer.late == nullptr) return answer.reply;
     answer.late(absl::Seconds(2),
-                [&](std::string text) { reply = std::move(text); });
+                [&](LateResult late) { reply = std::move(late.reply); });
     return reply;
   }
 

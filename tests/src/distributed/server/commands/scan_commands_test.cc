@@ -85,8 +85,9 @@ class AllKeys : public testing::Test {
         resp::Writer(&answer.reply), answer};
     call.info.run(call);
     if (answer.late != nullptr) {
-      answer.late(absl::Seconds(1),
-                  [&](std::string reply) { answer.reply = std::move(reply); });
+      answer.late(absl::Seconds(1), [&](LateResult late) {
+        answer.reply = std::move(late.reply);
+      });
     }
     RunCalls();
     std::vector<std::string> lines =
