@@ -33,6 +33,7 @@ absl::Duration SteadyTime() {
 }
 
 uint32_t EpollBitOf(Watch::Event event) {
+  if (event == Watch::Event::kError) return EPOLLERR;
   return event == Watch::Event::kReadable ? EPOLLIN : EPOLLOUT;
 }
 
@@ -47,7 +48,7 @@ struct Loop::Impl {
   struct Watched {
     int descriptor = -1;  // -1: it was closed.
     uint32_t events = 0;  // For which it is registered.
-    std::array<std::shared_ptr<Watch::Waiter>, 2> waiters = {};  // By Event.
+    std::array<std::shared_ptr<Watch::Waiter>, 3> waiters = {};  // By Event.
   };
   struct Alarm;
   using Alarms = std::multimap<absl::Duration, std::shared_ptr<Alarm>>;
@@ -122,6 +123,7 @@ struct Loop::Impl {
       const epoll_event& event = events[static_cast<size_t>(i)];
       if (event.data.ptr == nullptr) continue;
       Watched& watched = *static_cast<Watched*>(event.data.ptr);
+      Report(watched, Watch::Event::kError, event.events);
       Report(watched, Watch::Event::kReadable, event.events);
       Report(watched, Watch::Event::kWritable, event.events);
     }

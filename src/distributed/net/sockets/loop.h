@@ -71,10 +71,10 @@ class Timer {
   const std::unique_ptr<Impl> impl_;
 };
 
-// Watch tells when a file descriptor can be read or written.
+// Watch tells when a file descriptor can be read or written, or has an error.
 class Watch {
  public:
-  enum class Event : uint8_t { kReadable, kWritable };
+  enum class Event : uint8_t { kReadable, kWritable, kError };
 
   class Waiter {
    public:

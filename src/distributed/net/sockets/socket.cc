@@ -46,6 +46,14 @@ bool ConcernsOneConnection(int error) {
   return false;
 }
 
+int TakePendingError(int descriptor) {
+  int error = 0;
+  socklen_t size = sizeof error;
+  return getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &error, &size) == 0
+             ? error
+             : errno;
+}
+
 void SetOption(int descriptor, int level, int name, int value) {
   // Ignore errors: without its options a connection still works. It is only
   // slower, or its failure is noticed later.
@@ -98,11 +106,7 @@ absl::StatusOr<std::unique_ptr<Socket>> Socket::Bind(
 }
 
 absl::StatusOr<bool> Socket::IsConnected() const {
-  int error = 0;
-  socklen_t size = sizeof error;
-  if (getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size) != 0) {
-    error = errno;
-  }
+  const int error = TakePendingError(descriptor_);
   if (error != 0) return SocketError("cannot connect", error);
   return peer().has_value();
 }
@@ -133,11 +137,11 @@ void Socket::Configure(const KeepAlive& keep_alive) const {
 }
 
 absl::StatusOr<std::optional<std::string_view>> Socket::Receive(
-    std::span<char> buffer) const {
+    std::span<char> buffer) {
   using Bytes = std::optional<std::string_view>;
   const ssize_t size = recv(descriptor_, buffer.data(), buffer.size(), 0);
   if (size == 0) return Bytes();
-  if (size < 0 && !MustWait(errno)) return SocketError("cannot read", errno);
+  if (size < 0 && !MustWait(errno)) return NoteError("cannot read", errno);
   return Bytes(std::string_view(buffer.data(),
                                 size < 0 ? 0 : static_cast<size_t>(size)));
 }
@@ -147,12 +151,12 @@ bool Socket::has_input() const {
   return ioctl(descriptor_, SIOCINQ, &bytes) == 0 && bytes > 0;
 }
 
-absl::StatusOr<size_t> Socket::Send(std::string_view bytes) const {
+absl::StatusOr<size_t> Socket::Send(std::string_view bytes) {
   const ssize_t size =
       send(descriptor_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   if (size >= 0) return static_cast<size_t>(size);
   if (MustWait(errno)) return size_t{0};
-  return SocketError("cannot write", errno);
+  return NoteError("cannot write", errno);
 }
 
 void Socket::EndSending() const { shutdown(descriptor_, SHUT_WR); }
@@ -160,6 +164,21 @@ void Socket::EndSending() const { shutdown(descriptor_, SHUT_WR); }
 bool Socket::delivered() const {
   int bytes = 0;
   return ioctl(descriptor_, SIOCOUTQ, &bytes) == 0 && bytes == 0;
+}
+
+absl::Status Socket::CheckConnection() {
+  if (first_error_ == 0) first_error_ = TakePendingError(descriptor_);
+  if (first_error_ == 0) return absl::OkStatus();
+  return SocketError("the connection is broken", first_error_);
+}
+
+// Linux reports a reset as EPIPE if it follows the peer's FIN, and otherwise as
+// ECONNRESET.
+bool Socket::broke_after_end() const { return first_error_ == EPIPE; }
+
+absl::Status Socket::NoteError(const char* what, int error) {
+  if (first_error_ == 0) first_error_ = error;
+  return SocketError(what, error);
 }
 
 SocketAddress Socket::local() const {

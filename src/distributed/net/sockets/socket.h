@@ -52,14 +52,19 @@ class Socket {
   // Returns a part of `buffer`, which is empty if nothing has arrived. nullopt:
   // the peer sends nothing more.
   absl::StatusOr<std::optional<std::string_view>> Receive(
-      std::span<char> buffer) const;
+      std::span<char> buffer);
   // Whether Receive would return bytes.
   bool has_input() const;
   // Returns how many bytes the system has taken, which may be none.
-  absl::StatusOr<size_t> Send(std::string_view bytes) const;
+  absl::StatusOr<size_t> Send(std::string_view bytes);
   void EndSending() const;
   // Whether the peer's system has acknowledged all that was sent.
   bool delivered() const;
+  // Returns the error that has broken the connection, or OK.
+  absl::Status CheckConnection();
+  // Whether the peer had ended sending before a call found the connection
+  // broken. That is so if it has closed the socket, and was then sent more.
+  bool broke_after_end() const;
 
   void Await(Watch::Event event, std::shared_ptr<Watch::Waiter> waiter) {
     watch_.Await(event, std::move(waiter));
@@ -73,10 +78,12 @@ class Socket {
   // Closes `descriptor` if it fails.
   static absl::StatusOr<std::unique_ptr<Socket>> Own(Loop& loop,
                                                      int descriptor);
+  absl::Status NoteError(const char* what, int error);
 
   Loop& loop_;
   Watch watch_;
   int descriptor_ = -1;  // watch_ owns it.
+  int first_error_ = 0;  // The system reports it only once.
 };
 
 }  // namespace lissom::net

@@ -33,6 +33,9 @@ void Stream::Accept(std::unique_ptr<Socket> socket) {
   socket_ = std::move(socket);
   socket_->Configure(options_.keep_alive);
   if (options_.tls != nullptr && !options_.allow_plain) LimitTlsHandshake();
+  if (options_.time_after_break.has_value()) {
+    socket_->Await(Watch::Event::kError, shared_from_this());
+  }
 }
 
 void Stream::LimitTlsHandshake() {
@@ -83,12 +86,26 @@ absl::Status Stream::EndConnecting() {
 }
 
 void Stream::Ready(Watch::Event event) {
+  if (event == Watch::Event::kError) {
+    return Step([this] { return TakeBreak(socket_->CheckConnection()); });
+  }
   const bool readable = event == Watch::Event::kReadable;
   (readable ? awaits_readable_ : awaits_writable_) = false;
   Step([&] {
     if (readable) return Receive();
     return connecting_ ? EndConnecting() : SendRest();
   });
+}
+
+absl::Status Stream::TakeBreak(absl::Status error) {
+  if (error.ok() || !options_.time_after_break.has_value() ||
+      !(ended_ || socket_->broke_after_end())) {
+    return error;
+  }
+  if (!finishing_ && !std::exchange(is_broken_, true)) {
+    SetDeadline(*options_.time_after_break, error);
+  }
+  return absl::OkStatus();
 }
 
 // --- Reading -----------------------------------------------------------------
@@ -103,7 +120,7 @@ absl::Status Stream::Receive() {
   if (ended_) return absl::OkStatus();
   const absl::StatusOr<std::optional<std::string_view>> received =
       socket_->Receive(loop_.buffer());
-  if (!received.ok() && !options_.reads_after_break) return received.status();
+  if (!received.ok()) LISSOM_RETURN_IF_ERROR(TakeBreak(received.status()));
   const std::optional<std::string_view> bytes =
       received.ok() ? *received : std::nullopt;
   if (!bytes.has_value()) {
@@ -207,7 +224,7 @@ bool Stream::WriteAndClear(std::string* bytes) {
 
 absl::StatusOr<size_t> Stream::SendSome(std::string_view bytes) {
   absl::StatusOr<size_t> size = socket_->Send(bytes);
-  if (!size.ok() && options_.reads_after_break) size = bytes.size();
+  if (!size.ok() && TakeBreak(size.status()).ok()) size = bytes.size();
   if (size.ok()) total_sent_ += *size;
   return size;
 }

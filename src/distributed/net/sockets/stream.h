@@ -42,9 +42,11 @@ struct StreamOptions {
   bool allow_plain = false;
   // For a stream that was accepted. If it is finite, it uses the deadline.
   absl::Duration tls_timeout = absl::InfiniteDuration();
-  // If the connection breaks, what has arrived is still read, and Ended
-  // follows. What is written then is dropped.
-  bool reads_after_break = false;
+  // For a stream that was accepted. If it is set, a broken connection closes
+  // the stream at once, even while it neither reads nor writes. But if the peer
+  // had ended sending first, the stream stays open for this time. What has
+  // arrived can then still be read, and what is written is dropped.
+  std::optional<absl::Duration> time_after_break = std::nullopt;
 };
 
 class Stream : public Watch::Waiter,
@@ -123,6 +125,8 @@ class Stream : public Watch::Waiter,
   absl::Status ConnectToNext(absl::Status error);
   absl::Status EndConnecting();
   void LimitTlsHandshake();
+  // Returns `error`, unless the stream stays open: see time_after_break.
+  absl::Status TakeBreak(absl::Status error);
 
   absl::Status Receive();
   absl::Status TakeFirstBytes(std::string_view bytes);
@@ -158,7 +162,8 @@ class Stream : public Watch::Waiter,
   bool awaits_readable_ = false;
   bool awaits_writable_ = false;
   bool writing_ = false;
-  bool ended_ = false;  // The peer sends nothing more.
+  bool ended_ = false;      // The peer sends nothing more.
+  bool is_broken_ = false;  // And it is still open.
   bool finishing_ = false;
   bool closed_ = false;
 };

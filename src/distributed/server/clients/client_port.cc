@@ -208,7 +208,7 @@ void ClientPort::Impl::Welcome(std::unique_ptr<net::Socket> socket) {
                                      .tls = options_.tls.get(),
                                      .allow_plain = options_.allow_plain,
                                      .tls_timeout = options_.tls_timeout,
-                                     .reads_after_break = true};
+                                     .time_after_break = options_.timeout};
   ClientStream::Owner owner = {
       .schedule =
           [this](Client client) { scheduled_.push_back(std::move(client)); },
@@ -227,6 +227,7 @@ void ClientPort::Impl::Remove(uint64_t id, const std::string& host,
                               const absl::Status& why) {
   commands_->sessions().Close(id);
   clients_.erase(id);
+  if (absl::IsAborted(why)) large_calls_->DropWaiting(id);
   if (!absl::IsUnauthenticated(why) && !absl::IsDeadlineExceeded(why) &&
       !absl::IsResourceExhausted(why)) {
     return;

@@ -4,8 +4,11 @@
 // It runs commands as they arrive, but sends only at the end of the loop's
 // turn, so that all answers of a turn need one write. It reads on while answers
 // wait to be sent. When its ReplyBuffer is full it pauses, and closes the
-// connection if the client then takes nothing for a while. If the client
-// disconnects, the commands that have arrived are still run.
+// connection if the client then takes nothing for a while.
+//
+// If the client ends sending, the commands that have arrived still run. If the
+// connection breaks, those that have not begun are dropped, because they could
+// overwrite what the client writes after it has reconnected.
 //
 // Threads: in the loop.
 #ifndef LISSOM_SRC_DISTRIBUTED_SERVER_CLIENTS_CLIENT_STREAM_H_

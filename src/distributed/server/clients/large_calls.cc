@@ -169,6 +169,23 @@ void LargeCalls::FailWaiting(const absl::Status& status, uint64_t until,
   }
 }
 
+void LargeCalls::DropWaiting(uint64_t stream) {
+  for (auto& [key, queue] : queues_) {
+    std::deque<Held>& calls = queue.calls;
+    calls.erase(
+        std::remove_if(calls.begin() + static_cast<std::ptrdiff_t>(queue.sent),
+                       calls.end(),
+                       [stream](const Held& held) {
+                         return held.tagged.tag.stream == stream;
+                       }),
+        calls.end());
+  }
+  std::erase_if(turns_,
+                [](Queues::iterator it) { return it->second.calls.empty(); });
+  std::erase_if(queues_,
+                [](const auto& each) { return each.second.calls.empty(); });
+}
+
 void LargeCalls::Abandon(absl::FunctionRef<void(uint64_t stream)> close) {
   for (const auto& [key, queue] : queues_) {
     for (const Held& held : queue.calls) close(held.tagged.tag.stream);

@@ -66,6 +66,8 @@ class LargeCalls {
   // Takes the result of such a call, and returns those of the clients' calls.
   std::vector<cluster::TaggedResult> Take(cluster::TaggedResult result);
 
+  // Forgets the calls of `stream` that have not left yet.
+  void DropWaiting(uint64_t stream);
   // Forgets all calls, and names their streams. For when memory has run out.
   void Abandon(absl::FunctionRef<void(uint64_t stream)> close);
 

@@ -79,6 +79,11 @@ class TestClient {
     return sent;
   }
   void EndSending() { shutdown(socket_, SHUT_WR); }
+  // Makes the destructor reset the connection.
+  void ResetAtClose() {
+    const linger at_once = {.l_onoff = 1, .l_linger = 0};
+    setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+  }
 
   // All bytes up to the first `end`, with it, or until the server closes the
   // connection.

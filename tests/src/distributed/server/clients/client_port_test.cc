@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -251,6 +252,7 @@ TEST_F(ClientPortTest, ClosesTheLargestStalledClientAtTheCommonLimit) {
 
 // The server's first answer resets the connection.
 TEST_F(ClientPortTest, RunsWhatHasArrivedFromAClientThatHasGone) {
+  options_.timeout = absl::Hours(1);
   Open();
   cluster_.Hold();
   {
@@ -263,6 +265,63 @@ TEST_F(ClientPortTest, RunsWhatHasArrivedFromAClientThatHasGone) {
   cluster_.Hold(false);
   cluster_.AnswerWaiting();
   EXPECT_EQ(AskUntil(*Connect(), "incrby k 0", ":500"), ":500\r\n");
+}
+
+class AbandonedPipelineTest : public ClientPortTest {
+ protected:
+  // Returns a client whose first call is held. The server has stopped reading
+  // its other commands.
+  std::unique_ptr<TestClient> SendPipeline() {
+    options_.facts.order_by_connection = true;
+    Open();
+    cluster_.Hold();
+    std::unique_ptr<TestClient> client = Connect();
+    std::string input;
+    for (int i = 0; i < 100; ++i) {
+      absl::StrAppend(&input, "incr k", i, "\r\nget k", i, "\r\n");
+    }
+    client->Send(input);
+    EXPECT_TRUE(cluster_.AwaitWaiting(1));
+    return client;
+  }
+  void ExpectOnlyCallsUpTo(size_t count) {
+    const auto other = Connect();
+    const absl::Time end = absl::Now() + absl::Seconds(20);
+    bool is_listed = true;
+    while (is_listed && absl::Now() < end) {
+      other->Send("client list\r\nping\r\n");
+      is_listed = absl::StrContains(other->ReadTo("PONG\r\n"), "id=1 ");
+    }
+    EXPECT_FALSE(is_listed);
+    cluster_.Hold(false);
+    cluster_.AnswerWaiting();
+    EXPECT_EQ(other->Ask("exists k99"), ":0\r\n");
+    EXPECT_LE(cluster_.calls(), count + 1);
+  }
+};
+
+TEST_F(AbandonedPipelineTest, IsDroppedAtAReset) {
+  options_.timeout = absl::Hours(1);
+  SendPipeline()->ResetAtClose();
+  ExpectOnlyCallsUpTo(1);
+}
+
+// The server's first answer resets the connection.
+TEST_F(AbandonedPipelineTest, IsDroppedSoonAfterAClose) {
+  options_.timeout = absl::Milliseconds(20);
+  SendPipeline().reset();
+  cluster_.AnswerOne(0);
+  ExpectOnlyCallsUpTo(2);
+}
+
+TEST_F(AbandonedPipelineTest, RunsAfterTheClientHasEndedSending) {
+  options_.timeout = absl::Nanoseconds(1);
+  const auto client = SendPipeline();
+  client->EndSending();
+  cluster_.Hold(false);
+  cluster_.AnswerWaiting();
+  EXPECT_EQ(client->ReadToTheEnd().size(),
+            100 * std::string(":1\r\n$1\r\n1\r\n").size());
 }
 
 TEST_F(ClientPortTest, AnswersAClientThatHasEndedSending) {

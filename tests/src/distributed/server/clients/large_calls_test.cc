@@ -117,6 +117,18 @@ TEST_F(LargeCallsTest, LargeKeysTakeTurnsWithinALimit) {
   EXPECT_EQ(Admit({}).at(0).call.key, "c");
 }
 
+TEST_F(LargeCallsTest, DropsOnlyTheWaitingCallsOfAClient) {
+  for (const char* const key : {"a", "b"}) SetSize(key, 9'000'000);
+  const std::vector<TaggedCall> first = Admit({"a"});
+  EXPECT_THAT(Admit({"b", "a", "a"}), IsEmpty());
+  for (const uint64_t client : {1, 2, 3}) large_.DropWaiting(client);
+  EXPECT_THAT(Finish(first.at(0), Reply{.value = ":1\r\n"}),
+              ElementsAre("1:1\r\n"));
+  EXPECT_THAT(Finish(Admit({}).at(0), Reply{.value = ":2\r\n"}),
+              ElementsAre("4:2\r\n"));
+  EXPECT_FALSE(large_.has_waiting());
+}
+
 TEST_F(LargeCallsTest, AFailureStaysWithItsKey) {
   for (const char* const key : {"a", "b"}) SetSize(key, 9'000'000);
   const std::vector<TaggedCall> calls = Admit({"a", "a", "b"});
