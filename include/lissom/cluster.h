@@ -278,11 +278,6 @@ struct ClusterOptions {
   // may also contain names. A name is resolved at each connection attempt.
   std::string advertise = {};
 
-  // Keeps the cluster's feature level from rising above 5, the level of the
-  // previous release, so that servers of that release can still join. A cluster
-  // that is created or restored with this option starts at level 5.
-  bool keep_level = false;
-
   // How often the cluster sweeps the partitions in which at least 5% of the
   // records are tombstones of deleted keys; see Sweep. It must be at least one
   // second, or infinite for never. Give all servers the same value.

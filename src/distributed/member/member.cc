@@ -223,7 +223,6 @@ absl::Status Member::OpenNode(std::optional<cluster::JoinOptions> rejoins) {
     }
   }
   node.run_request = commands::RunRequest;
-  node.keep_level = options_.keep_level;
   node.eventual_db = options_.eventual_db;
   node.rack = options_.rack;
   node.data_center = options_.data_center;

@@ -96,7 +96,6 @@ struct MemberOptions {
   }
   net::Resolver resolver = net::Resolve;  // For the names of other servers.
 
-  bool keep_level = false;                         // See ClusterOptions.
   absl::Duration sweep_interval = absl::Hours(1);  // See ClusterOptions.
 
   // If it is not empty, the server must be the only one of its cluster, and it

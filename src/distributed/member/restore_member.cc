@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "absl/strings/str_cat.h"
 #include "lissom/file_system.h"
 #include "src/distributed/cluster/controller/node_place.h"
 #include "src/distributed/cluster/restore/repair_space.h"
@@ -30,17 +29,7 @@ absl::Status KeepNumbers(const cluster::Map& old, const MemberOptions& options,
   target.eventual_db = number.value_or(cluster::kNoEventualDb);
   // Then the servers' options decide when the level rises, as in an upgrade.
   if (!number.has_value()) target.level = cluster::kMinLevel;
-  if (!options.keep_level) return absl::OkStatus();
-  target.level = cluster::kMinLevel;
-  if (target.eventual_db == cluster::kNoEventualDb ||
-      target.eventual_db ==
-          options.eventual_db.value_or(cluster::kOldEventualDb)) {
-    return absl::OkStatus();
-  }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "with --keep-level, the new cluster cannot store the number of its "
-      "eventual database: give this restore and all servers --eventual-db ",
-      target.eventual_db));
+  return absl::OkStatus();
 }
 
 }  // namespace

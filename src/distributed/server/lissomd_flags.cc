@@ -112,10 +112,6 @@ void AddFlags(tools::Arguments app, Flags& flags) {
       "Allow addresses that other machines can reach, even without TLS and "
       "users, and allow links without TLS despite --users. Anyone on that "
       "network can then read and write everything.");
-  app.AddFlag("--keep-level", flags.keep_level,
-              "Keep the feature level of the cluster from rising, so that "
-              "servers of the previous release can still join it. Levels below "
-              "5 rise anyway.");
   app.AddOption("--config", flags.config,
                 "A file with further options, one on each line and without "
                 "the dashes: \"sync = second\". The command line overrides it.")

@@ -60,8 +60,6 @@ struct Flags {
   std::string scale_down_after;
   std::string replace_after;
 
-  bool keep_level = false;
-
   std::string client_buffer = "256MiB";
   std::string order = "connection";
   std::string eventual_db;

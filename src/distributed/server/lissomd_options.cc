@@ -249,7 +249,6 @@ absl::StatusOr<LissomdOptions> OptionsOf(const Flags& flags) {
   LISSOM_RETURN_IF_ERROR(ParseTime("--sweep-interval", flags.sweep_interval,
                                    &member.sweep_interval));
   member.spare = flags.spare;
-  member.keep_level = flags.keep_level;
   LISSOM_ASSIGN_OR_RETURN(member.scaling, ParseScaling(flags));
   LISSOM_ASSIGN_OR_RETURN(member, CheckOptions(member));
   return options;

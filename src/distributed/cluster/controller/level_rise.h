@@ -61,7 +61,7 @@ class LevelRise {
   absl::Duration NextTimer() const { return next_step_; }
 
   // The servers that do not offer the level after that of `map`: they run an
-  // earlier version, keep their level, or have no link. Empty at kMaxLevel.
+  // earlier version, or have no link. Empty at kMaxLevel.
   std::vector<ServerNumber> HeldBackBy(const Map& map, ServerNumber self) const;
 
  private:

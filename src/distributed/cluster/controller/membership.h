@@ -52,7 +52,7 @@ class Membership {
     // address. The servers of a cluster try a handshake every second, so such a
     // conflict shows soon. Later the server has data of its own.
     absl::Duration alone_until = -absl::InfiniteDuration();
-    bool keep_level = false;                        // See ClusterOptions.
+    bool keep_level = false;                        // See NodeOptions.
     std::optional<int> eventual_db = std::nullopt;  // See NodeOptions.
   };
   explicit Membership(const Options& options);

@@ -73,7 +73,9 @@ struct NodeOptions {
   // Those that are not empty replace what the map says of this server.
   std::string rack = {};
   std::string data_center = {};
-  bool keep_level = false;  // See ClusterOptions.
+  // Only the simulator sets this, for a server that stands for a release
+  // without the highest feature level.
+  bool keep_level = false;
 
   // The time between sweeps that no operator has asked for.
   absl::Duration sweep_interval = absl::Hours(1);

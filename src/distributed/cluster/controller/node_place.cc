@@ -85,8 +85,7 @@ absl::StatusOr<StoredPlace> ChoosePlace(const StoredPlace& stored,
   if (place.map->servers.size() ==
       1) {  // There is no other server to wait for.
     place.map = std::make_shared<const Map>(CreateCluster(
-        *place.map, {place.directory},
-        options.keep_level ? kMinLevel : kMaxLevel, options.eventual_db));
+        *place.map, {place.directory}, kMaxLevel, options.eventual_db));
     place.accepted = place.map->level;
   }
   return place;

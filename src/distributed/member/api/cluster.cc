@@ -51,7 +51,6 @@ absl::StatusOr<MemberOptions> MemberOptionsOf(const ClusterOptions& options,
   member.sweep_interval = options.sweep_interval;
   member.backup_directory = options.backup_directory;
   member.advertise = options.advertise;
-  member.keep_level = options.keep_level;
   member.eventual_db = options.eventual_db;
   member.tls = options.tls;
   Options& db = member.db;

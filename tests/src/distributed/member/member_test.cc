@@ -25,15 +25,6 @@ using ::testing::StartsWith;
 
 // --- One server --------------------------------------------------------------
 
-TEST(Member, KeepLevelCreatesAClusterThatServes) {
-  Directory directory("127.0.0.1:0");
-  directory.options.keep_level = true;
-  const std::unique_ptr<Member> member = directory.Open();
-  ASSERT_NE(member, nullptr);
-  EXPECT_EQ(member->map()->level, cluster::kMinLevel);
-  EXPECT_OK(CallOnce(*member, Set("k", "v")));
-}
-
 TEST(Member, AServerOfOneKeepsItsKeysAtAnotherAddress) {
   Directory directory("127.0.0.1:0");
   std::unique_ptr<Member> member = directory.Open();

@@ -117,7 +117,7 @@ TEST_F(LevelRiseTest, AServerThatJoinsHoldsTheLevelBack) {
   EXPECT_EQ(cluster_.map().level, kMaxLevel);
 }
 
-// The parameter is a level below kMinLevel. All servers have --keep-level.
+// The parameter is a level below kMinLevel. All servers keep the level.
 class LowLevelTest : public testing::TestWithParam<FeatureLevel> {
  protected:
   SimulatedCluster cluster_{{.seed = 1, .voters = true, .level = GetParam()}};

@@ -45,6 +45,7 @@ await prints OK redis-cli -p 7101 LISSOM BACKUP strong
 await prints OK redis-cli -p 7102 FLUSHALL
 await prints '(integer) 0' ask 3 1 --no-raw DBSIZE
 for n in 1 2 3; do stop "$n"; done
+! restore 4 server*.backups/strong --keep-level 2>/dev/null || fail "a restore can hide database 1"
 restore 4 server*.backups/strong >restore.log
 start 4
 await_ready 4
@@ -71,7 +72,6 @@ for n in 1 2; do stop "$n"; done
 start 1 --eventual-db 6
 has_stopped 1 'the eventual database is number 5'
 expect 'is number 5' restore 4 server1 --eventual-db 6
-expect 'all servers --eventual-db 5' restore 4 server1 --keep-level
 restore 4 server1 >restore.log
 start 4
 await_ready 4
@@ -80,13 +80,17 @@ is_eventual 4 5
 stop 4
 rm -r server[124]
 
-# With --keep-level, a cluster is like one of an earlier release, and stores no number.
-start_three --keep-level --eventual-db 5
-fill 1 0 5
-await prints OK redis-cli -p 7101 LISSOM WAIT 1000
+# A backup of 0.6.0 stores no number, and neither does the cluster that is restored from it.
+cp -r "$source_dir/tests/testdata/released/cluster-5/backup" old
+for n in 1 2 3; do restore "$n" old/server* --servers "$list" --restore-id old >restore.log; done
+start 1  # Its operator has forgotten the option.
+for n in 2 3; do start "$n" --eventual-db 5; done
+await grep -q 'different values of --eventual-db' server1.log
+fill 2 0 5
+await prints OK redis-cli -p 7102 LISSOM WAIT 1000
 for n in 1 2 3; do stop "$n"; done
 restore 4 server1 server2 server3 >restore.log
-start 1  # Its operator has forgotten the option.
+start 1
 for n in 2 3 4; do start "$n" --eventual-db 5; done
 await grep -q 'different values of --eventual-db' server1.log
 level_is 1 5 || fail "the level has risen although the servers disagree"

@@ -4,13 +4,13 @@
 #
 #   tests/src/distributed/cluster/tasks/upgrade.sh LISSOMD [LISSOMD_OF_THE_PREVIOUS_RELEASE]
 #
-# The old program joins the mixed cluster while --keep-level is set. Then the level rises, and the
-# old program is rejected.
+# The old program also joins the mixed cluster. If it lacks the highest feature level, the level
+# rises after the last upgrade, and the old program is then rejected.
 #
-# ctest gives no old program, and the new one with --keep-level stands for it. That tests the
-# manual's commands and the rise of the level, but not that two releases understand each
-# other. tests/releases/check.sh runs this script with the real releases.
-old=(lissomd --keep-level)
+# ctest gives no old program, so the new one stands for it. That tests the manual's commands, but
+# not that two releases understand each other. tests/releases/check.sh runs this script with the
+# real releases, and numbers.sh tests a rise of the level without them.
+old=(lissomd)
 has_old=0 pause=0.1 writers=1
 if (($# > 1)); then
   old=("$(readlink -f -- "$2")")
@@ -28,9 +28,9 @@ start_old() {  # start_old N OPTION...
   pid_of[$1]=$!
 }
 
-upgrade() {  # upgrade N [OPTION]
+upgrade() {  # upgrade N
   # shellcheck disable=SC2034  # The manual's block uses them.
-  local n=$1 options="--servers $servers ${2:-}"
+  local n=$1 options="--servers $servers"
   stop "$n"
   from_manual operating.md upgrade 2>>upgrade.log
   pid_of[$n]=$!
@@ -59,7 +59,7 @@ has_counted() {
 }
 
 join_with_the_old_program() {
-  start_old 5 --join "$host:7101"
+  start_old 5 --join "$host:7102"
   await prints OK redis-cli -p 7105 LISSOM WAIT 1000
   await_writes
   await has_counted 5
@@ -69,17 +69,15 @@ join_with_the_old_program() {
 }
 
 upgrade_in_turn() {
-  upgrade 1 --keep-level
-  await_writes
   upgrade 2
   await_writes
-  await prints '"level_held_back_by":[1,3]' status_of 2
+  if ((rises)); then await prints '"level_held_back_by":[1,3]' status_of 2; fi
   upgrade 3
   await_writes
-  await prints '"level_held_back_by":[1]' status_of 2
+  if ((rises)); then await prints '"level_held_back_by":[1]' status_of 2; fi
 
   if ((has_old)); then join_with_the_old_program; fi
-  expect '"level":5' status_of 3
+  if ((rises)); then expect '"level":5' status_of 3; fi
   upgrade 1
 }
 
@@ -95,8 +93,10 @@ expect_the_old_program_to_be_rejected() {
   await_writes
 }
 
-for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64; done
+for n in 1 2 3; do start_old "$n" --servers "$servers" --partitions 64 --eventual-db 1; done
 await_ready 1 2 3
+rises=1
+if prints '"level":6' status_of 1; then rises=0; fi
 await prints OK redis-cli -p 7101 -n 1 SET cart mussels
 touch keys counts
 writing=()
@@ -109,7 +109,7 @@ await_writes
 upgrade_in_turn
 for n in 1 2 3; do await prints '"level":6' status_of "$n"; done
 await_writes
-if ((has_old)); then expect_the_old_program_to_be_rejected; fi
+if ((rises)); then expect_the_old_program_to_be_rejected; fi
 
 touch enough
 wait "${writing[@]}"
