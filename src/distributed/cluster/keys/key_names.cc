@@ -182,9 +182,23 @@ absl::StatusOr<Listed> ListNames(Store& store, Epoch epoch, const List& list) {
 }
 
 void NameLists::Add(ServerNumber from, const Listed& listed) {
-  if (answered_.Contains(from) || !partition_->IsOwner(from)) return;
+  if (answered_.Contains(from) || !Contains(servers(), from)) return;
   answered_.Insert(from);
   lists_.emplace_back(from, listed);
+}
+
+ServerNumber NameLists::FindSilent() const {
+  for (const ServerNumber server : servers()) {
+    if (!HasAnswerOf(server)) return server;
+  }
+  return 0;
+}
+
+ServerNumber NameLists::FindWithRecords() const {
+  for (const auto& [server, list] : lists_) {
+    if (!list.records.empty() || list.next.has_value()) return server;
+  }
+  return 0;
 }
 
 KeyPage NameLists::MakePage(uint64_t now_ms,

@@ -9,6 +9,7 @@
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_KEYS_KEY_NAMES_H_
 
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -31,18 +32,28 @@ absl::StatusOr<Listed> ListNames(Store& store, Epoch epoch, const List& list);
 class NameLists {
  public:
   explicit NameLists(const PartitionMap& partition) : partition_(&partition) {}
+  // Gathers the lists of these servers instead of those of the owners.
+  NameLists(const PartitionMap& partition, std::vector<ServerNumber> servers)
+      : partition_(&partition), servers_(std::move(servers)) {}
   // Points to the partition's entry in a new map.
   void SetPartition(const PartitionMap& partition) { partition_ = &partition; }
 
   const std::vector<ServerNumber>& servers() const {
-    return partition_->owners();
+    return servers_.has_value() ? *servers_ : partition_->owners();
   }
   void Add(ServerNumber from, const Listed& listed);
-  void Clear() { *this = NameLists(*partition_); }
+  void Clear() {
+    answered_ = ServerSet();
+    lists_.clear();
+  }
   bool HasMajority() const { return MajorityCounts(*partition_, answered_); }
   bool HasAnswerOf(ServerNumber server) const {
     return answered_.Contains(server);
   }
+  // Returns a server that has not answered, or 0 if all have.
+  ServerNumber FindSilent() const;
+  // Returns a server whose list is not empty or not complete, or 0.
+  ServerNumber FindWithRecords() const;
 
   // Returns the keys that exist at `now_ms`. With 0 it also returns those that
   // have an expired value, or a value behind a newer tombstone.
@@ -51,6 +62,7 @@ class NameLists {
 
  private:
   const PartitionMap* partition_;
+  std::optional<std::vector<ServerNumber>> servers_;
   ServerSet answered_;
   std::vector<std::pair<ServerNumber, Listed>> lists_;
 };

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "src/distributed/cluster/calls/call_rules.h"
 #include "src/distributed/cluster/store/stored_keys.h"
 
@@ -27,21 +28,75 @@ void KeyPages::Begin(PartitionNumber partition, CallId id,
   }
   pending.timeout = turn_.timers.At(turn_.now + request.timeout, [this, id] {
     const PageCall& late = calls_.at(id);
-    Finish(id, WithDamage(absl::UnavailableError(
-                              "too few of the servers of some keys answer"),
-                          late.own, turn_.options.self,
+    Finish(id, WithDamage(TimeoutError(late), late.own, turn_.options.self,
                           turn_.partition(late.partition)));
   });
+  pending.needs_every_copy =
+      !IsStrong(call.database) && call.level == kEveryCopy;
+  pending.list = {.level = List::Level::kNames,
+                  .parts = {page.first_slot, page.last_slot},
+                  .from = PlaceOfKey(page.first_slot, call.database, call.key),
+                  .database = call.database,
+                  .max_records = page.records};
+  pending.needs_every_copy ? AskFallbacks(id) : AskOwners(id);
+}
+
+// Any server that is no owner may have been a fallback, or an owner earlier.
+void KeyPages::AskFallbacks(CallId id) {
+  PageCall& pending = calls_.at(id);
+  const PartitionMap& partition = turn_.partition(pending.partition);
+  std::vector<ServerNumber> others;
+  for (const Server& server : turn_.map->servers) {
+    if (server.state != Server::State::kGone &&
+        !partition.IsOwner(server.number)) {
+      others.push_back(server.number);
+    }
+  }
+  if (others.empty()) return AskOwners(id);
+  List list = pending.list;
+  list.max_records = 1;
+  const auto take = [this, id](const NameLists& lists) {
+    constexpr absl::Duration kTimeForHandoff = absl::Milliseconds(100);
+    if (lists.FindSilent() != 0) return false;
+    PageCall& call = calls_.at(id);
+    call.fallback = lists.FindWithRecords();
+    if (call.fallback == 0) {
+      AskOwners(id);
+      return true;
+    }
+    turn_.timers.At(turn_.now + kTimeForHandoff,
+                    [this, id, asked = call.asked] {
+                      const auto it = calls_.find(id);
+                      if (it != calls_.end() && it->second.asked == asked)
+                        AskFallbacks(id);
+                    });
+    return true;
+  };
+  pending.asked = requests_.Ask(pending.partition, std::move(list),
+                                NameLists(partition, std::move(others)), take);
+}
+
+void KeyPages::AskOwners(CallId id) {
+  PageCall& pending = calls_.at(id);
   pending.asked = requests_.Ask(
-      partition,
-      List{.level = List::Level::kNames,
-           .parts = {page.first_slot, page.last_slot},
-           .from = PlaceOfKey(page.first_slot, call.database, call.key),
-           .database = call.database,
-           .max_records = page.records},
-      [this, id](const NameLists& lists) {
+      pending.partition, pending.list, [this, id](const NameLists& lists) {
         return TakeLists(id, lists, /*may_wait=*/true);
       });
+}
+
+absl::Status KeyPages::TimeoutError(const PageCall& late) const {
+  if (late.fallback != 0) {
+    return absl::UnavailableError(absl::StrCat(
+        "server ", late.fallback,
+        " still holds writes to the eventual database for other servers"));
+  }
+  const NameLists* const lists = requests_.Find(late.asked);
+  if (late.needs_every_copy && lists != nullptr && lists->FindSilent() != 0) {
+    return absl::UnavailableError(absl::StrCat(
+        "server ", lists->FindSilent(),
+        " does not answer, and may have writes to the eventual database"));
+  }
+  return absl::UnavailableError("too few of the servers of some keys answer");
 }
 
 // If the majority disagrees, the missing answers may decide, which costs less
@@ -50,6 +105,7 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
   constexpr absl::Duration kWaitForAll = absl::Milliseconds(10);
   if (!lists.HasMajority() && turn_.options.left_out != Rule::kL1) return false;
   const PageCall& pending = calls_.at(id);
+  if (pending.needs_every_copy && lists.FindSilent() != 0) return false;
   const auto look_again = [&] {
     turn_.timers.At(turn_.now + kWaitForAll, [this, id, asked = pending.asked] {
       const NameLists* const so_far = requests_.Find(asked);
@@ -79,7 +135,7 @@ bool KeyPages::TakeLists(CallId id, const NameLists& lists, bool may_wait) {
 }
 
 void KeyPages::Finish(CallId id, absl::StatusOr<Reply> reply) {
-  const PageCall pending = calls_.at(id);
+  const PageCall pending = std::move(calls_.at(id));
   calls_.erase(id);
   requests_.Cancel(pending.asked);
   turn_.timers.Cancel(pending.timeout);
@@ -89,7 +145,6 @@ void KeyPages::Finish(CallId id, absl::StatusOr<Reply> reply) {
 // A refusal shows that this server is not silent. The request comes again.
 void KeyPages::Serve(const Event& event, const List& list) {
   const PartitionMap& partition = turn_.partition(event.message.partition);
-  if (!partition.IsOwner(turn_.options.self)) return;
   absl::StatusOr<Listed> listed = ListNames(store_, partition.epoch(), list);
   if (listed.ok()) return turn_.AnswerAtOnce(event, *std::move(listed));
   turn_.output->unreadable = listed.status();
@@ -103,7 +158,19 @@ void KeyPages::Take(ServerNumber from, CallId id, const Listed& listed) {
   requests_.Take(from, id, listed);
 }
 
-void KeyPages::Adopt(const Map& before) { requests_.Adopt(before); }
+// A former owner may be left with records, so such a call begins again.
+void KeyPages::Adopt(const Map& before) {
+  std::vector<CallId> changed;
+  for (const auto& [id, call] : calls_) {
+    if (!call.needs_every_copy || !turn_.HasChanged(call.partition, before)) {
+      continue;
+    }
+    requests_.Cancel(call.asked);
+    changed.push_back(id);
+  }
+  requests_.Adopt(before);
+  for (const CallId& id : changed) AskFallbacks(id);
+}
 
 void KeyPages::Linked(ServerNumber server) { requests_.Linked(server); }
 

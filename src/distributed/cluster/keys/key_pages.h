@@ -1,6 +1,13 @@
 // KeyPages serves the calls of this server's clients that ask for a page of
 // keys (Call::Kind::kList). It asks all owners of the partition, and merges
 // the lists of a majority. No leader takes part.
+//
+// In the eventual database, an acknowledged write may be at a single owner, or
+// only at fallbacks. So a call with the level kEveryCopy first waits until no
+// other server has a record in the page's range, and then merges the lists of
+// all owners. A fallback deletes a record only after owners have stored it, so
+// in this order the record cannot be missed.
+//
 // Thread-compatible.
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_KEYS_KEY_PAGES_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_KEYS_KEY_PAGES_H_
@@ -26,7 +33,7 @@ class KeyPages {
   void Begin(PartitionNumber partition, CallId id, const ClientCall& request);
   bool idle() const { return calls_.empty(); }
 
-  // Answers a List of names, if this server is an owner and can read them.
+  // Answers a List of names, if this server can read them.
   void Serve(const Event& event, const List& list);
 
   // As in RepeatedCalls.
@@ -38,11 +45,17 @@ class KeyPages {
   struct PageCall {
     PartitionNumber partition = 0;
     bool has_all_values = false;  // Call::all_versions.
+    bool needs_every_copy = false;
+    List list = {};
     CallId asked = {};
     Timers::Id timeout = {};
-    absl::Status own = {};  // Of listing this server's copy.
+    absl::Status own = {};      // Of listing this server's copy.
+    ServerNumber fallback = 0;  // It had records when it was last asked.
   };
 
+  void AskFallbacks(CallId id);
+  void AskOwners(CallId id);
+  absl::Status TimeoutError(const PageCall& late) const;
   // Returns whether it has ended the call.
   bool TakeLists(CallId id, const NameLists& lists, bool may_wait);
   void Finish(CallId id, absl::StatusOr<Reply> reply);

@@ -81,6 +81,11 @@ struct Consistency {
   bool operator==(const Consistency&) const = default;
 };
 
+// A kList call with this level misses no acknowledged write (KeyPages), and a
+// delete without a context replaces all of them.
+inline constexpr Consistency kEveryCopy = {
+    .read = Consistency::kAll, .write = Consistency::kAll, .strict = true};
+
 // What a client wants of one key, and what it gets.
 struct Call {
   enum class Kind : uint8_t {

@@ -289,25 +289,32 @@ class RandomKeyCommand final : public WalkCommand {
 };
 
 // FLUSHDB and FLUSHALL. The walk of database 0 finds the partitions that have
-// other databases, which are usually none.
+// other strong databases, which are usually none.
 class FlushCommand final : public WalkCommand {
  public:
-  // FLUSHALL covers the databases below `end`.
-  FlushCommand(bool of_all, int end) : of_all_(of_all), end_(end) {}
+  // It deletes the keys of `databases`, one after the other. If there are
+  // several, the first one is database 0. `has_eventual` says that clients can
+  // select the eventual database.
+  FlushCommand(std::vector<cluster::Database> databases, bool has_eventual)
+      : databases_(std::move(databases)), has_eventual_(has_eventual) {}
 
  private:
+  // A majority may lack an acknowledged write to the eventual database, and
+  // that write would bring its key back.
   void Begin() override {
-    if (of_all_) walk_.model.database = cluster::Database::kStrong;
+    walk_.model.database = databases_[done_];
+    if (has_eventual_ && !cluster::IsStrong(walk_.model.database)) {
+      walk_.model.level = cluster::kEveryCopy;
+      walk_.covers.clear();
+    }
     Walk(walk_);
   }
   bool deletes() const override { return true; }
   void End(KeyWalkResult& result, resp::Writer& out) override {
-    const int next = static_cast<int>(walk_.model.database) + 1;
-    if (!of_all_ || next == end_) return out.Ok();
+    if (++done_ == databases_.size()) return out.Ok();
     deleted_ += result.deleted;
-    if (next == 1) walk_.covers = std::move(result.has_other_databases);
-    walk_.model.database = static_cast<cluster::Database>(next);
-    Walk(walk_);
+    if (done_ == 1) walk_.covers = std::move(result.has_other_databases);
+    Begin();
   }
   std::string ErrorOf(const KeyWalkResult& result) const override {
     const uint64_t deleted = deleted_ + result.deleted;
@@ -320,8 +327,9 @@ class FlushCommand final : public WalkCommand {
         result.status.message());
   }
 
-  const bool of_all_;
-  const int end_;
+  const std::vector<cluster::Database> databases_;
+  const bool has_eventual_;
+  size_t done_ = 0;       // Of databases_.
   uint64_t deleted_ = 0;  // By the earlier walks.
 };
 
@@ -379,6 +387,21 @@ void RunRandomKey(Invocation& call) {
   std::make_shared<RandomKeyCommand>()->AnswerLate(call);
 }
 
+// The eventual database comes last, because only it needs every server.
+std::vector<cluster::Database> DatabasesToFlush(bool has_eventual) {
+  // If clients can select the eventual database, the last strong one is unused,
+  // and older servers do not know it.
+  const int end =
+      has_eventual ? cluster::kSelectableDatabases : cluster::kDatabaseCount;
+  std::vector<cluster::Database> databases;
+  for (int number = 0; number < end; ++number) {
+    const auto database = static_cast<cluster::Database>(number);
+    if (cluster::IsStrong(database)) databases.push_back(database);
+  }
+  databases.push_back(cluster::Database::kEventual);
+  return databases;
+}
+
 void RunFlush(Invocation& call) {
   const std::vector<std::string>& args = call.arguments;
   if (args.size() > 2 ||
@@ -388,11 +411,11 @@ void RunFlush(Invocation& call) {
   }
   const std::optional<int> eventual_db = call.server.eventual_db();
   if (!eventual_db.has_value()) return call.reply.Error(kNotReadyToWalk);
-  // Otherwise the last database is unused, and older servers do not know it.
-  const int end = eventual_db == cluster::kNoEventualDb
-                      ? cluster::kDatabaseCount
-                      : cluster::kSelectableDatabases;
-  std::make_shared<FlushCommand>(call.info.name == "flushall", end)
+  const bool has_eventual = eventual_db != cluster::kNoEventualDb;
+  std::make_shared<FlushCommand>(call.info.name == "flushall"
+                                     ? DatabasesToFlush(has_eventual)
+                                     : std::vector{call.session.database},
+                                 has_eventual)
       ->AnswerLate(call);
 }
 

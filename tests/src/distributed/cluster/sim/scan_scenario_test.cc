@@ -9,15 +9,36 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "src/distributed/cluster/keys/key_walk.h"
 #include "tests/src/distributed/cluster/sim/simulated_cluster.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/test_env.h"
 
 namespace lissom::cluster::scan_scenario_test {
 namespace {
 
 using Keys = std::multiset<std::string>;
+
+KeyWalkResult RunWalk(SimulatedCluster& cluster, ServerNumber at,
+                      KeyWalk walk) {
+  walk.call = [&cluster, at](const Call& call, absl::Duration,
+                             SimulatedCluster::Answer done) {
+    cluster.Submit(at, call, std::move(done));
+  };
+  walk.compute = [&cluster](std::function<void()> task) {
+    cluster.world().After(absl::ZeroDuration(), std::move(task));
+  };
+  walk.partitions = cluster.map().partitions.size();
+  std::optional<KeyWalkResult> result;
+  WalkKeys(std::move(walk),
+           [&](KeyWalkResult end) { result = std::move(end); });
+  while (!result.has_value() && cluster.world().error.empty()) {
+    cluster.RunUntil(cluster.world().now() + absl::Milliseconds(2));
+  }
+  return result.value_or(KeyWalkResult());
+}
 
 class ScanScene {
  public:
@@ -75,22 +96,8 @@ class ScanScene {
   }
 
   KeyWalkResult Walk(ServerNumber at, KeyWalk walk) {
-    walk.call = [this, at](const Call& call, absl::Duration,
-                           SimulatedCluster::Answer done) {
-      cluster_.Submit(at, call, std::move(done));
-    };
-    walk.compute = [this](std::function<void()> task) {
-      cluster_.world().After(absl::ZeroDuration(), std::move(task));
-    };
-    walk.partitions = cluster_.map().partitions.size();
     walk.model.database = database_;
-    std::optional<KeyWalkResult> result;
-    WalkKeys(std::move(walk),
-             [&](KeyWalkResult end) { result = std::move(end); });
-    while (!result.has_value() && cluster_.world().error.empty()) {
-      RunFor(absl::Milliseconds(2));
-    }
-    return result.value_or(KeyWalkResult());
+    return RunWalk(cluster_, at, std::move(walk));
   }
 
   // As a client of SCAN, which repeats a command that has failed.
@@ -131,6 +138,83 @@ TEST(ScanScenario, WithoutRuleL1KeysAreMissed) {
   }
   EXPECT_NE(wrong.find("keys instead of"), std::string::npos) << wrong;
 }
+
+// Writes to the eventual database while servers 1 and 2 are cut off, so that
+// some keys are only at fallbacks or at a minority of their owners.
+class EventualFlush : public testing::TestWithParam<size_t> {
+ protected:
+  static constexpr int kKeys = 60;
+
+  EventualFlush() {
+    RunFor(absl::Seconds(1));
+    for (const ServerNumber one : {1, 2}) {
+      for (ServerNumber other = 3; other <= cluster_.size(); ++other) {
+        cluster_.Cut(one, other, absl::InfiniteDuration());
+        cluster_.Cut(other, one, absl::InfiniteDuration());
+        cluster_.BreakLink(one, other);
+        cluster_.BreakLink(other, one);
+      }
+    }
+    RunFor(absl::Seconds(5));
+    for (int i = 0; i < 2 * kKeys; ++i) {
+      Call set = CallOn(i % kKeys);
+      set.kind = Call::Kind::kSet;
+      set.level.write = 1;
+      // Half of the keys get a sibling on the other side.
+      if (i < kKeys || i % 2 == 0) {
+        EXPECT_OK(cluster_.CallAndWait(i < kKeys ? 3 : 1, set));
+      }
+    }
+  }
+  static Call CallOn(int key) {
+    return {
+        .key = absl::StrCat(key), .value = "", .database = Database::kEventual};
+  }
+  void RunFor(absl::Duration time) {
+    cluster_.RunUntil(cluster_.world().now() + time);
+  }
+  absl::Status Flush() {
+    KeyWalk walk;
+    walk.model.database = Database::kEventual;
+    walk.model.level = kEveryCopy;
+    return RunWalk(cluster_, 1, std::move(walk)).status;
+  }
+  void ExpectThatAFlushLasts() {
+    absl::Status status = Flush();
+    for (int i = 0; i < 30 && !status.ok(); ++i) status = Flush();
+    ASSERT_OK(status);
+    RunFor(absl::Seconds(60));
+    for (int i = 0; i < kKeys; ++i) {
+      Call get = CallOn(i);
+      get.level = kEveryCopy;
+      get.all_versions = true;
+      EXPECT_EQ(cluster_.CallAndWait(2, get).value().values.size(), 0U) << i;
+    }
+    EXPECT_EQ(cluster_.world().error, "");
+  }
+
+  SimulatedCluster cluster_{{.seed = TestSeed(), .servers = GetParam()}};
+};
+
+TEST_P(EventualFlush, FailsWhileAServerIsCutOff) {
+  const absl::Status status = Flush();
+  EXPECT_TRUE(absl::IsUnavailable(status)) << status;
+  EXPECT_THAT(std::string(status.message()),
+              testing::HasSubstr("does not answer"));
+}
+
+TEST_P(EventualFlush, NoKeyComesBackAfterANetworkPartition) {
+  cluster_.EndCuts();
+  ExpectThatAFlushLasts();
+}
+
+TEST_P(EventualFlush, NoKeyComesBackWhileCopiesMove) {
+  cluster_.EndCuts();
+  ASSERT_OK(cluster_.Join());
+  ExpectThatAFlushLasts();
+}
+
+INSTANTIATE_TEST_SUITE_P(Servers, EventualFlush, testing::Values(3, 6));
 
 }  // namespace
 }  // namespace lissom::cluster::scan_scenario_test

@@ -329,6 +329,27 @@ TEST_F(AllKeys, FlushAllDeletesAllDatabasesOrSaysThatItHasNot) {
   EXPECT_TRUE(Ask("flushdb").starts_with("-UNKNOWN only a part"));
 }
 
+TEST_F(AllKeys, OnlyAFlushOfASelectableEventualDatabaseNeedsEveryCopy) {
+  facts_.call = [call = facts_.call](cluster::Call key_call,
+                                     absl::Duration timeout, Done done) {
+    if (key_call.level == cluster::kEveryCopy) {
+      return done(absl::UnavailableError("a server is down"));
+    }
+    call(std::move(key_call), timeout, std::move(done));
+  };
+  Set("strong", 15);
+  EXPECT_EQ(Ask("flushdb"), "+OK");
+  EXPECT_TRUE(Ask("flushall").starts_with("-UNKNOWN only a part"));
+  session_.database = static_cast<Database>(15);
+  EXPECT_EQ(Ask("dbsize"), ":0");
+  session_.database = Database::kEventual;
+  EXPECT_TRUE(Ask("flushdb").starts_with("-TRYAGAIN"));
+  EXPECT_EQ(Ask("dbsize"), ":0");
+  facts_.eventual_db = [] { return cluster::kNoEventualDb; };
+  Set("strong", 15);
+  EXPECT_EQ(Ask("flushall"), "+OK");
+}
+
 TEST_F(AllKeys, InAClusterAFlushThatCannotListHasWrittenNothing) {
   facts_.map = [] {
     return std::make_shared<const cluster::Map>(
