@@ -286,7 +286,7 @@ struct ClusterOptions {
   // The number, from 1 to 15, by which the Redis clients of `lissomd` servers
   // in this cluster select the eventual database. The calls of this class do
   // not depend on it. It is fixed when the cluster is created, and a server
-  // that sets a different number stops. If it is unset at that time, all
+  // that sets a different number is rejected. If it is unset at that time, all
   // numbers select strong databases. A cluster that was created below feature
   // level 6 keeps the number that its servers use, which is 1 by default.
   std::optional<int> eventual_db = std::nullopt;

@@ -72,8 +72,9 @@ void ClusterView::TakeRefusal(ServerNumber server, const absl::Status& why,
   if (addresses_.is_waiting() && absl::IsOutOfRange(why)) {
     NoteFailure(absl::DataLossError(why.message())).IgnoreError();
   }
+  if (failure_.ok()) failure_ = membership_.CheckJoinedCluster(map);
   membership_.Learn(map);
-  if (membership_.has_learned()) on_news_();
+  if (membership_.has_learned() || !failure_.ok()) on_news_();
 }
 
 void ClusterView::TakeEarlyJoin(const Hello& hello) {

@@ -116,6 +116,7 @@ LevelRange Membership::OwnLevels() const {
 Hello Membership::OwnHello() const {
   Hello hello = {.server = self_, .directory = directory_, .map = map_bytes_};
   hello.levels = OwnLevels();
+  if (!created()) hello.eventual_db = eventual_db_;
   if (map_ != nullptr) return hello;
   hello.map = old_map_;
   hello.joins = joining_;
@@ -223,6 +224,7 @@ absl::Status Membership::CheckJoining(const Hello& hello) const {
   const std::string who = "the server that wants to join";
   LISSOM_RETURN_IF_ERROR(CheckRelease(hello, hello.map.empty(), who));
   LISSOM_RETURN_IF_ERROR(CheckKnowsLevel(*map_, who, hello.levels.max));
+  LISSOM_RETURN_IF_ERROR(CheckEventualDb(*map_, hello.eventual_db));
   if (hello.map.empty()) return absl::OkStatus();
   const std::shared_ptr<const Map> theirs = Decode(hello.map);
   if (theirs != nullptr && theirs->cluster == map_->cluster) {
@@ -232,6 +234,13 @@ absl::Status Membership::CheckJoining(const Hello& hello) const {
       absl::StrCat("server ", self_,
                    " belongs to another cluster than the one to which this "
                    "server is to come back"));
+}
+
+absl::Status Membership::CheckJoinedCluster(std::string_view map) const {
+  if (map_ != nullptr) return absl::OkStatus();
+  const std::shared_ptr<const Map> theirs = Decode(map);
+  if (theirs == nullptr || !Exists(*theirs)) return absl::OkStatus();
+  return CheckEventualDb(*theirs, eventual_db_);
 }
 
 // --- Maps --------------------------------------------------------------------
@@ -269,6 +278,14 @@ std::shared_ptr<const Map> Membership::TakeLearned() {
 absl::Status Membership::NoteHandshake(const Hello& hello, const Map& theirs,
                                        absl::Duration now) {
   handshakes_.resize(map_->servers.size());
+  if (self_ == 1 && hello.eventual_db.has_value() &&
+      hello.eventual_db != eventual_db_) {
+    handshakes_[hello.server - 1] = {};
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the cluster cannot be created: server ", hello.server,
+        " has --eventual-db ", *hello.eventual_db,
+        ", and server 1 does not. Give all servers the same value"));
+  }
   handshakes_[hello.server - 1] = {.directory = hello.directory,
                                    .when = now,
                                    .server = theirs.servers[hello.server - 1],

@@ -82,6 +82,10 @@ class Membership {
   // kFailedPrecondition: it may not. Requires: created().
   absl::Status CheckJoining(const Hello& hello) const;
 
+  // Checks this server's options against the map of the cluster that it waits
+  // to join. An error means that it must stop: see CheckEventualDb.
+  absl::Status CheckJoinedCluster(std::string_view map) const;
+
   // Another server has this map.
   void Learn(std::string_view map);
   bool has_learned() const { return learned_ != nullptr; }

@@ -39,7 +39,10 @@ uint32_t Checksum(std::string_view body) {
 // version of the map in its heartbeats. So the levels are in the three highest
 // bytes of that number: max, min, offered. Release 0.2.0 sends zeros there.
 constexpr int kLevelsShift = 40;
-constexpr uint64_t kVersionMask = (uint64_t{1} << kLevelsShift) - 1;
+// No later release reads that version either, so the next byte has
+// Hello::eventual_db, or 0.
+constexpr int kEventualDbShift = 32;
+constexpr uint64_t kVersionMask = (uint64_t{1} << kEventualDbShift) - 1;
 
 uint64_t PackLevels(const LevelRange& levels) {
   if (levels == kOnlyFirstLevel) return 0;
@@ -164,6 +167,9 @@ absl::StatusOr<Frame> DecodeHello(std::string_view bytes) {
     if (from.has_wanted()) hello.wanted = from.wanted();
   }
   hello.levels = UnpackLevels(hello.heartbeats.map);
+  const auto eventual_db =
+      static_cast<uint8_t>(hello.heartbeats.map >> kEventualDbShift);
+  if (eventual_db != 0) hello.eventual_db = eventual_db;
   hello.heartbeats.map &= kVersionMask;
   if (from.has_joins()) {
     LISSOM_ASSIGN_OR_RETURN(hello.joins, DecodeServer(from.joins()));
@@ -222,7 +228,9 @@ std::string EncodeHello(const Hello& hello) {
     if (hello.is_waiting) to->set_is_waiting(true);
     if (hello.wanted.has_value()) to->set_wanted(*hello.wanted);
   }
+  const auto eventual_db = static_cast<uint64_t>(hello.eventual_db.value_or(0));
   to->mutable_heartbeats()->set_map((hello.heartbeats.map & kVersionMask) |
+                                    eventual_db << kEventualDbShift |
                                     PackLevels(hello.levels));
   if (hello.joins.has_value()) EncodeServer(*hello.joins, to->mutable_joins());
   return Encode(frame);

@@ -42,6 +42,9 @@ struct Hello {
   // it replaces; 0: it replaces none. `map` may be an old one, or empty.
   std::optional<Server> joins = std::nullopt;
   LevelRange levels = {};
+  // The sender's option, until it belongs to a cluster. Releases before 0.9.0
+  // do not send it.
+  std::optional<int> eventual_db = std::nullopt;
 
   // Where the sender can be reached; see AddressBook. Empty until the cluster
   // exists, and then the next two fields are not sent either.

@@ -324,6 +324,35 @@ TEST_F(MembershipTest, OnlyPossibleServersMayAskToJoin) {
   }
 }
 
+TEST_F(MembershipTest, AServerWithAnotherEventualDatabaseMayNotJoin) {
+  Create();
+  const Membership joining(
+      {.directory = 77, .joining = {.address = "d"}, .eventual_db = 3});
+  for (const absl::Status& status :
+       {members_[1]->CheckJoining(joining.OwnHello()),
+        joining.CheckJoinedCluster(members_[1]->OwnHello().map)}) {
+    EXPECT_TRUE(absl::IsFailedPrecondition(status)) << status;
+    EXPECT_THAT(std::string(status.message()), HasSubstr("--eventual-db is 3"));
+  }
+}
+
+TEST_F(MembershipTest, FoundersWithDifferentEventualDatabasesCreateNoCluster) {
+  const auto begin_with = [this](ServerNumber server, int eventual_db) {
+    members_[server] = std::make_unique<Membership>(
+        Membership::Options{.directory = server,
+                            .map = list_,
+                            .self = server,
+                            .eventual_db = eventual_db});
+  };
+  begin_with(3, 5);
+  EXPECT_TRUE(absl::IsUnavailable(Handshake(2, 1)));
+  EXPECT_THAT(Refusal(3, 1), HasSubstr("server 3 has --eventual-db 5"));
+  EXPECT_FALSE(members_[1]->has_learned());
+  begin_with(1, 5);
+  Create();
+  EXPECT_EQ(members_[2]->map()->eventual_db, 5);
+}
+
 // --- Feature levels ----------------------------------------------------------
 
 TEST_F(MembershipTest, TheClusterBeginsAtTheLevelThatAllOffer) {

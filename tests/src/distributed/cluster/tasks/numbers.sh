@@ -31,7 +31,8 @@ start 1 --servers "$list" --partitions 64
 await prints TRYAGAIN redis-cli -p 7101 SELECT 1
 start 2 --servers "$list" --partitions 64
 start 3 --servers "$list" --partitions 64 --eventual-db 1
-has_stopped 3 'all database numbers are strong'
+await prints 'server 3 has --eventual-db 1' redis-cli -p 7103 LISSOM STATUS
+stop 3
 start 3
 await_ready 1 2 3
 fill 1 {0..15}
@@ -63,7 +64,8 @@ await_ready 1
 fill 1 0 1 5
 start 2 --join "$host:7101" --weight 0 --eventual-db 1
 has_stopped 2 'the eventual database is number 5'
-start 2
+! prints '"number": 2' redis-cli -p 7101 LISSOM STATUS || fail "the rejected server is in the map"
+start 2 --join "$host:7101" --weight 0
 await_ready 2
 check 2 0 1 5
 is_eventual 2 5

@@ -218,6 +218,7 @@ inline Hello FullHello() {
                       .weight = 0,
                       .rack = std::string(255, '\xff'),
                       .data_center = "north"},
+      .eventual_db = 15,
       .address = "db:7000",
       .is_waiting = true,
       .wanted = 0};
