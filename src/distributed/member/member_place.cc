@@ -42,7 +42,9 @@ absl::Status CheckAgreement(const MemberOptions& options,
     return absl::FailedPreconditionError(absl::StrCat(
         "this directory belongs to a cluster of the servers ",
         absl::StrJoin(AddressesOf(map), ","), ", and the list now is ",
-        absl::StrJoin(options.servers, ",")));
+        absl::StrJoin(options.servers, ","),
+        ". Replace --servers with --join and the address of another server of "
+        "that cluster"));
   }
   const auto partitions = static_cast<int>(map.partitions.size());
   const int given_copies = options.copies.value_or(map.copies);

@@ -143,6 +143,7 @@ TEST(FindPlace, OptionsMustNotContradictTheCluster) {
   const std::vector<Row> rows = {
       {"127.0.0.1:7,127.0.0.2:7,127.0.0.3:7, and the list now is 127.0.0.1:7",
        [](auto& o) { o.servers.resize(1); }},
+      {"Replace --servers with --join", [](auto& o) { o.servers.resize(1); }},
       {"and the list now is",
        [](auto& o) { o.servers.push_back("127.0.0.4:7"); }},
       {"with 3 copies of 64 partitions, not with 1 of 64",
