@@ -626,6 +626,8 @@ class LISSOM_EXPORT Cluster final {
   //                unless there is a `problem`
   //   copies       ClusterOptions::copies
   //   partitions   ClusterOptions::partitions
+  //   eventual_db  the number by which Redis clients select the eventual
+  //                database, or null if all numbers are strong
   //   open_moves   how many copies of partitions are not where they belong
   //   level        the feature level; `level_held_back_by` lists the servers
   //                that keep it from rising

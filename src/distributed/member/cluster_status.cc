@@ -133,6 +133,7 @@ ClusterStatus FactsOf(Member& member) {
   status.level_held_back_by = member.LevelHeldBackBy();
   status.sweep_blockers = member.SweepBlockers();
   status.certificate_alarms = member.CertificateAlarms();
+  status.eventual_db = member.eventual_db();
   status.map = member.map();
   status.alarms = FindAlarms(status);
   return status;
@@ -161,6 +162,11 @@ std::string ToJson(const ClusterStatus& status) {
   if (!status.to_do.empty()) json["to_do"] = status.to_do;
   json["copies"] = map.copies;
   json["partitions"] = map.partitions.size();
+  if (status.eventual_db.has_value()) {
+    json["eventual_db"] = status.eventual_db == cluster::kNoEventualDb
+                              ? Json()
+                              : Json(*status.eventual_db);
+  }
   json["open_moves"] = map.partitions.empty() ? 0 : CountOpenMoves(map);
   if (status.servers_wanted != 0)
     json["servers_wanted"] = status.servers_wanted;

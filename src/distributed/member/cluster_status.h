@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -68,6 +69,7 @@ struct ClusterStatus {
   std::string lasting_error =
       {};                    // Of the calls at this server: see FailedCalls.
   bool awaits_join = false;  // That is the `problem`: see SingleServerStart.
+  std::optional<int> eventual_db = std::nullopt;  // Member::eventual_db.
 };
 
 ClusterStatus StatusOf(Member& member);

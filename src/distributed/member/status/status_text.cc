@@ -88,6 +88,12 @@ std::vector<std::string> ToLines(const ClusterStatus& status) {
     lines.push_back(absl::StrCat("map ", map.version, ", level ", map.level,
                                  ", ", map.partitions.size(), " partitions, ",
                                  map.copies, " copies"));
+    if (status.eventual_db == cluster::kNoEventualDb) {
+      lines.back() += ", no eventual database";
+    } else if (status.eventual_db.has_value()) {
+      absl::StrAppend(&lines.back(), ", eventual database ",
+                      *status.eventual_db);
+    }
     if (!status.level_held_back_by.empty()) {
       lines.push_back(
           absl::StrCat("servers that hold the level back: ",

@@ -306,8 +306,9 @@ constexpr CommandInfo kConnectionCommands[] = {
      .run = RunSelect,
      .group = "connection",
      .syntax = "number",
-     .summary = "Chooses the database, from 0 to 15; 1 is eventual, and the "
-                "others are strong",
+     .summary =
+         "Chooses the database, from 0 to 15; all are strong, except the "
+         "eventual_db of LISSOM STATUS",
      .flags = "loading stale fast"},
 };
 

@@ -40,6 +40,9 @@ check 3 {0..15}
 for db in {0..15}; do is_strong 2 "$db"; done
 expect 'out of range' redis-cli -p 7101 SELECT 16
 expect 'has none' ask 1 1 LISSOM GET number
+expect '"eventual_db": null' redis-cli -p 7101 LISSOM STATUS
+expect 'no eventual database' redis-cli -p 7101 LISSOM STATUS TEXT
+expect 'all are strong' redis-cli -p 7101 COMMAND DOCS SELECT
 expect ' db=1 ' ask 1 1 CLIENT INFO
 await prints OK redis-cli -p 7101 LISSOM WAIT 1000
 await prints OK redis-cli -p 7101 LISSOM BACKUP strong
@@ -69,6 +72,8 @@ start 2 --join "$host:7101" --weight 0
 await_ready 2
 check 2 0 1 5
 is_eventual 2 5
+expect '"eventual_db": 5' redis-cli -p 7102 LISSOM STATUS
+expect 'eventual database 5' redis-cli -p 7102 LISSOM STATUS TEXT
 is_strong 2 1
 for n in 1 2; do stop "$n"; done
 start 1 --eventual-db 6
