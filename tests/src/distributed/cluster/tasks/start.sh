@@ -34,6 +34,8 @@ ask() { redis-cli --tls --cacert certificates/ca.crt -p "$ports$1" "${@:2}"; }
 await prints OK ask 1 SET otter 'eats urchins'
 await prints 'eats urchins' ask 3 GET otter
 expect '"localhost:' ask 2 LISSOM STATUS
+# Client libraries release their locks with a script.
+await prints 'eats urchins' ask 2 EVAL "return redis.call('get', KEYS[1])" 1 otter
 expect 'unknown command' ask 1 SWIM
 expect errorstat_ERR:count=1 ask 1 INFO errorstats
 
