@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -22,6 +23,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/db.h"
 #include "lissom/merge_operator.h"
 #include "lissom/repair.h"
@@ -60,11 +62,37 @@ class ListHash {
 
 class ShorterFirst final : public Comparator {
  public:
+  explicit ShorterFirst(bool allows_filters)
+      : allows_filters_(allows_filters) {}
   int Compare(std::string_view a, std::string_view b) const override {
     if (a.size() == b.size()) return a.compare(b);
     return a.size() < b.size() ? -1 : 1;
   }
   std::string_view Name() const override { return "released.ByLength"; }
+  bool EqualKeysHaveEqualBytes() const override { return allows_filters_; }
+
+ private:
+  const bool allows_filters_;
+};
+
+std::string Lower(std::string_view key) {
+  return absl::AsciiStrToLower(std::string(key));
+}
+
+class CaseInsensitive final : public Comparator {
+ public:
+  int Compare(std::string_view a, std::string_view b) const override {
+    return Lower(a).compare(Lower(b));
+  }
+  std::string_view Name() const override { return "released.IgnoreCase"; }
+};
+
+class NoFilters final : public CompactionFilterFactory {
+ public:
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context&) override {
+    return nullptr;
+  }
 };
 
 // The wall clock stands still, but waits end as usual.
@@ -82,8 +110,16 @@ class StoppedClock final : public Clock {
 struct Family {
   std::vector<std::string> figures;  // Entries, scan, gets, and perhaps probes.
   std::map<std::string, std::string> fields = {};  // Those with a name.
-  bool has_prefixes = false;  // Keys with one prefix are neighbours.
-  bool is_reversed = false;
+  std::string order = "unknown";
+
+  // Are the keys with one prefix neighbours?
+  bool has_prefixes() const {
+    return order == "bytewise" || order == "reverse";
+  }
+  // A scan may return any spelling of a key, so the digests use this one.
+  std::string Spelling(std::string_view key) const {
+    return order == "ignore-case" ? Lower(key) : std::string(key);
+  }
 };
 
 struct Sample {
@@ -95,7 +131,10 @@ void Configure(const std::string& order, const std::string& merge,
                ColumnFamilyOptions& family) {
   if (order == "reverse") family.comparator = ReverseBytewiseComparator();
   if (order == "by-length") {
-    family.comparator = std::make_shared<ShorterFirst>();
+    family.comparator = std::make_shared<ShorterFirst>(false);
+  }
+  if (order == "ignore-case") {
+    family.comparator = std::make_shared<CaseInsensitive>();
   }
   const std::map<std::string, std::shared_ptr<const MergeOperator>> operators =
       {{"none", nullptr},
@@ -108,8 +147,9 @@ void Configure(const std::string& order, const std::string& merge,
 // A field that this test does not know would not be checked.
 bool IsKnownField(std::string_view name) {
   const std::set<std::string_view> known = {
-      "beside", "compacts", "erased", "expiries", "feed",  "gaps",    "id",
-      "ingest", "kept",     "now",    "refused",  "saved", "sequence"};
+      "beside", "compacts", "erased", "expiries", "feed", "filter",
+      "gaps",   "id",       "ingest", "kept",     "now",  "refused",
+      "saved",  "sequence", "source", "stays"};
   return known.contains(name);
 }
 
@@ -130,8 +170,7 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
         absl::StrReplaceAll(words.at(5), {{"%", "\\x"}}), &name));
     Family& family = sample.families[name];
     family.figures = {words[1], words[2], words[3], words[4]};
-    family.has_prefixes = words.at(6) != "by-length";
-    family.is_reversed = words[6] == "reverse";
+    family.order = words.at(6);
     for (size_t i = 8; i < words.size(); ++i) {
       const size_t sign = words[i].find('=');
       EXPECT_TRUE(IsKnownField(words[i].substr(0, sign))) << words[i];
@@ -150,6 +189,12 @@ std::map<std::string, Sample> SamplesIn(const fs::path& folder) {
       }
     }
     if (family.fields.contains("feed")) sample.options.keep_wal_bytes = 1 << 30;
+    if (family.fields.contains("filter")) {
+      sample.options.compaction_filter_factory = std::make_shared<NoFilters>();
+    }
+    if (family.fields.contains("refused")) {
+      sample.options.create_if_missing = true;
+    }
     if (family.fields.contains("now")) {
       sample.options.clock = std::make_shared<StoppedClock>(
           absl::FromUnixSeconds(std::stoll(family.fields["now"])));
@@ -172,20 +217,20 @@ std::string HashOfProbes(DB& db, const ColumnFamily& family) {
 }
 
 std::vector<std::string> FiguresOf(DB& db, const ColumnFamily& family,
-                                   bool with_probes) {
+                                   const Family& expected) {
   uint64_t entries = 0;
   ListHash scan;
   ListHash gets;
   const std::unique_ptr<Iterator> it = db.NewIterator({}, family);
   for (it->SeekToFirst(); it->Valid(); it->Next(), ++entries) {
-    scan.Add(it->key());
+    scan.Add(expected.Spelling(it->key()));
     scan.Add(it->value());
     if (entries % 97 == 0) gets.Add(db.Get(family, it->key()).value_or("?"));
   }
   EXPECT_EQ(it->status(), absl::OkStatus());
   std::vector<std::string> figures = {absl::StrCat(entries), scan.Hex(),
                                       gets.Hex()};
-  if (with_probes) figures.push_back(HashOfProbes(db, family));
+  if (expected.figures.size() == 4) figures.push_back(HashOfProbes(db, family));
   return figures;
 }
 
@@ -215,17 +260,17 @@ Entries Scan(DB& db, const ColumnFamily& family, const ReadOptions& options) {
 
 // Scans backwards and scans of prefixes must agree with a whole scan. The
 // prefixes are shorter than those in the filters, as long, and longer.
-void ExpectScansAgree(DB& db, const ColumnFamily& family, bool has_prefixes) {
+void ExpectScansAgree(DB& db, const ColumnFamily& family, const Family& of) {
   const Entries all = Scan(db, family, {});
   const std::unique_ptr<Iterator> it = db.NewIterator({}, family);
   it->SeekToLast();
   for (auto entry = all.rbegin(); entry != all.rend(); ++entry, it->Prev()) {
     ASSERT_TRUE(it->Valid());
-    ASSERT_EQ(it->key(), entry->first);
+    ASSERT_EQ(of.Spelling(it->key()), of.Spelling(entry->first));
     ASSERT_EQ(it->value(), entry->second);
   }
   EXPECT_FALSE(it->Valid());
-  if (!has_prefixes) return;
+  if (!of.has_prefixes()) return;
   for (int i = 0; i < 4000; i += 41) {
     const std::string prefix = UserKey(i).substr(0, 9 + i % 4);
     Entries expected;
@@ -323,8 +368,10 @@ std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
       "keep_wal_bytes:", db.keep_wal_bytes, ",map_wal:", db.map_wal ? 1 : 0,
       ",max_space_bytes:", db.max_space_bytes,
       ",write_buffer_size:", family.write_buffer_size.value_or(0),
-      ",block_size:", family.block_size,
-      ",min_blob_size:", family.min_blob_size,
+      ",block_size:", family.block_size, ",min_blob_size:",
+      family.min_blob_size == Options::kAutoBlobSize
+          ? "auto"
+          : absl::StrCat(family.min_blob_size),
       ",prefix:", family.prefix_extractor.length(),
       ",bloom:", family.filter_policy.bits_per_key(),
       ",ttl:", absl::ToInt64Seconds(family.ttl),
@@ -343,7 +390,7 @@ std::string Describe(const Options& db, const ColumnFamilyOptions& family) {
       text += ":none";
     }
   }
-  return text;
+  return family.adaptive_compaction ? text : text + ",not-adaptive";
 }
 
 std::string ReadFile(const fs::path& path) {
@@ -365,10 +412,11 @@ void ExpectSavedOptions(const fs::path& path, const Sample& sample) {
 
 // Describes the options of an open database, without those that belong to one
 // run of a program: use_saved_options does not bring these back.
-std::string KeptOptions(DB& db, const std::string& name) {
+std::string KeptOptions(DB& db, const std::string& name, bool has_filter) {
   absl::StatusOr<Options> options = db.GetOptions();
   if (!options.ok()) return options.status().ToString();
   ColumnFamilyOptions& family = OptionsOf(name, *options);
+  EXPECT_EQ(family.compaction_filter_factory != nullptr, has_filter);
   options->map_wal = false;
   family.write_buffer_size.reset();
   family.disable_auto_compactions = false;
@@ -384,7 +432,8 @@ void ExpectFields(DB& db, const ColumnFamily& family, const std::string& name,
     if (field == "expiries") {
       EXPECT_EQ(HashOfExpiries(db, family), value);
     } else if (field == "kept") {
-      EXPECT_EQ(KeptOptions(db, name), value);
+      EXPECT_EQ(KeptOptions(db, name, expected.fields.contains("filter")),
+                value);
     } else if (field == "id") {
       EXPECT_EQ(db.GetProperty("lissom.database-id").value_or(""), value);
     } else if (field == "sequence") {
@@ -410,6 +459,12 @@ void ExpectWhole(const std::string& path, const Sample& sample,
                  Opening opening) {
   Options options = sample.options;
   options.map_tables = opening == Opening::kMapped;
+  // A program may change from one open to the next whether it allows filters.
+  for (const auto& [name, family] : sample.families) {
+    if (family.order != "by-length") continue;
+    OptionsOf(name, options).comparator =
+        std::make_shared<ShorterFirst>(opening != Opening::kWritable);
+  }
   const absl::StatusOr<std::unique_ptr<DB>> opened =
       opening == Opening::kReadOnly ? DB::OpenReadOnly(options, path)
                                     : DB::Open(options, path);
@@ -433,9 +488,8 @@ void ExpectWhole(const std::string& path, const Sample& sample,
                                 std::nullopt, std::nullopt),
                 absl::OkStatus());
     }
-    const bool has_probes = expected.figures.size() == 4;
-    EXPECT_EQ(FiguresOf(db, *family, has_probes), expected.figures);
-    ExpectScansAgree(db, *family, expected.has_prefixes);
+    EXPECT_EQ(FiguresOf(db, *family, expected), expected.figures);
+    ExpectScansAgree(db, *family, expected);
     ExpectFields(db, *family, name, expected, opening);
   }
   EXPECT_EQ(db.VerifyChecksums(), absl::OkStatus());
@@ -445,17 +499,24 @@ void ExpectWhole(const std::string& path, const Sample& sample,
 // Restores backup `id`, one of `count`, after it has deleted the others, with
 // which it shares files.
 absl::Status Restore(const std::string& backups, size_t count, uint64_t id,
-                     const std::string& path) {
+                     const Family& family, const std::string& path) {
   LISSOM_ASSIGN_OR_RETURN(
       const std::unique_ptr<BackupEngine> engine,
       BackupEngine::Open({.create_if_missing = false}, backups));
+  // Such backups are of different databases, so a purge must keep them all.
+  const bool has_source = family.fields.contains("source");
+  if (has_source) LISSOM_RETURN_IF_ERROR(engine->PurgeOldBackups(1));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<BackupInfo> listed,
                           engine->ListBackups());
   EXPECT_EQ(listed.size(), count);
   for (const BackupInfo& backup : listed) {
     LISSOM_RETURN_IF_ERROR(backup.status);
-    if (backup.id != id)
+    if (backup.id != id) {
       LISSOM_RETURN_IF_ERROR(engine->DeleteBackup(backup.id));
+    } else if (has_source) {
+      EXPECT_EQ(backup.database_id + "," + backup.database_path,
+                family.fields.at("source"));
+    }
   }
   LISSOM_RETURN_IF_ERROR(engine->PurgeOldBackups(1));
   LISSOM_RETURN_IF_ERROR(engine->VerifyBackup(id));
@@ -526,8 +587,8 @@ void EraseFirstKeys(const std::string& path, const Sample& sample) {
   for (const auto& [name, expected] : sample.families) {
     const absl::StatusOr<ColumnFamily> family = db.GetColumnFamily(name);
     ASSERT_OK(family);
-    const std::string first = UserKey(expected.is_reversed ? 1999 : 0);
-    const std::string last = UserKey(expected.is_reversed ? 0 : 1999);
+    const std::string first = UserKey(expected.order == "reverse" ? 1999 : 0);
+    const std::string last = UserKey(expected.order == "reverse" ? 0 : 1999);
     ASSERT_OK(db.DeleteRange({}, *family, first, last));
     ASSERT_OK(db.Delete({}, *family, last));
     ASSERT_OK(db.Flush());
@@ -537,11 +598,17 @@ void EraseFirstKeys(const std::string& path, const Sample& sample) {
   ASSERT_OK(db.Close());
 }
 
-void ExpectFileOfUser(const fs::path& path, const Family& family) {
-  if (!family.fields.contains("beside")) return;
-  std::string word;
-  std::ifstream(path / family.fields.at("beside")) >> word;
-  EXPECT_EQ(word, family.fields.at("beside"));
+// `path` is a copy of the sample `original`.
+void ExpectFilesOfUser(const fs::path& original, const fs::path& path,
+                       const Family& family) {
+  for (const auto& [field, value] : family.fields) {
+    if (field != "beside" && field != "stays") continue;
+    const std::vector<std::string> names = absl::StrSplit(value, ',');
+    for (const std::string& name : names) {
+      EXPECT_TRUE(fs::exists(path / name)) << name;
+      EXPECT_EQ(ReadFile(path / name), ReadFile(original / name)) << name;
+    }
+  }
 }
 
 void ExpectAllWhole(const std::string& format, size_t databases) {
@@ -552,26 +619,27 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
     SCOPED_TRACE(name);
     const TemporaryDirectory scratch("released_data_test");
     const std::string path = scratch.path() + "/db";
+    const fs::path original = folder / name.substr(0, name.find_first_of("@+"));
+    const Family& first = sample.families.at("default");
     const size_t at = name.find('@');
     if (at == std::string::npos) {
-      const std::pair<std::string, std::string> parts =
-          absl::StrSplit(name, '+');
-      fs::copy(folder / parts.first, path, fs::copy_options::recursive);
-      if (parts.second == "erasure") {
+      fs::copy(original, path, fs::copy_options::recursive);
+      if (name.ends_with("+erasure")) {
         EraseFirstKeys(path, sample);
-      } else if (!parts.second.empty()) {
-        DamageAndRepair(path, sample, parts.second);
+      } else if (name.ends_with("+options")) {
+        ASSERT_TRUE(fs::remove(path + "/OPTIONS"));
+      } else if (name.contains('+')) {
+        DamageAndRepair(path, sample, name.substr(name.find('+') + 1));
       }
     } else {
       const std::string backups = scratch.path() + "/backups";
-      fs::copy(folder / name.substr(0, at), backups,
-               fs::copy_options::recursive);
+      fs::copy(original, backups, fs::copy_options::recursive);
       size_t count = 0;
       for (const auto& other : samples) {
         if (other.first.starts_with(name.substr(0, at + 1))) ++count;
       }
-      ASSERT_OK(
-          Restore(backups, count, std::stoull(name.substr(at + 1)), path));
+      ASSERT_OK(Restore(backups, count, std::stoull(name.substr(at + 1)), first,
+                        path));
     }
     EXPECT_THAT(FilesWithErasedText(path, sample), IsEmpty());
     ExpectSavedOptions(path, sample);  // A writable open replaces the file.
@@ -580,7 +648,7 @@ void ExpectAllWhole(const std::string& format, size_t databases) {
                                   Opening::kMapped, Opening::kCompacted}) {
       ExpectWhole(path, sample, opening);
     }
-    ExpectFileOfUser(path, sample.families.at("default"));
+    ExpectFilesOfUser(original, path, first);
   }
 }
 
@@ -646,6 +714,8 @@ TEST(ReleasedData, KeepIngestedTablesInARepairWithoutAManifest) {
 }
 
 TEST(ReleasedData, OfVersion070OpenWhole) { ExpectAllWhole("format-0.7", 7); }
+
+TEST(ReleasedData, OfVersion080OpenWhole) { ExpectAllWhole("format-0.8", 27); }
 
 }  // namespace
 }  // namespace lissom::released_data_test

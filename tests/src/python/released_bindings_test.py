@@ -161,5 +161,37 @@ class Released060Test(Released050Test):
     samples = RELEASED / "format-0.6/bindings"
 
 
+class Released080Test(InDirectory):
+    """0.8.0 continued a database with a TTL that 0.6.0 had begun."""
+
+    samples = RELEASED / "format-0.8/bindings"
+
+    def check(self, sample: str) -> None:
+        expected = expected_of(self.samples, sample)
+        began, ended = expected_of(Released060Test.samples,
+                                   "c-ttl-backups")["written"]
+        with lissom.open("db", read_only=True) as db:
+            for name in "default", "long", "add":
+                self.assertEqual(digest(db.family(name).items()),
+                                 expected["families"][name], name)
+            # The values that outlive each TTL have kept the expiry of 0.6.0.
+            long = db.family("long")
+            old = [(key, value) for key, value in long.items()
+                   if began <= long.expiry(key) - SIXTY_YEARS <= ended]
+            self.assertEqual(digest(old),
+                             expected["left"][max(expected["left"])]["long"])
+            add = db.family("add")
+            self.assertEqual({add.expiry(key) for key in add}, {math.inf})
+
+    def test_a_database_with_a_ttl(self) -> None:
+        shutil.copytree(self.samples / "ttl-killed", "db")
+        self.check("ttl-killed")
+
+    def test_a_backup_with_a_ttl(self) -> None:
+        shutil.copytree(self.samples / "ttl-backups/lissom-backups", "backups")
+        lissom.restore("backups", "db")
+        self.check("ttl-backups")
+
+
 if __name__ == "__main__":
     unittest.main()

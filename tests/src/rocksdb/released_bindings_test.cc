@@ -180,5 +180,24 @@ INSTANTIATE_TEST_SUITE_P(, ReleasedCDatabase,
                          testing::Values("format-0.4", "format-0.5",
                                          "format-0.6"));
 
+// Copies that a program made while file deletions were disabled.
+class ReleasedCCopy : public ReleasedCDatabase {
+ protected:
+  void ExpectCopyWhole(const std::string& sample) {
+    Copy(sample, path_);
+    ExpectWhole(sample, {.families = {"default", "add"}});
+  }
+};
+
+TEST_P(ReleasedCCopy, WithoutAWalOpensWhole) {
+  ExpectCopyWhole("c-copy-without-wal");
+}
+
+TEST_P(ReleasedCCopy, WithWalsThatAreNewerThanItsManifestOpensWhole) {
+  ExpectCopyWhole("c-copy-later-wal");
+}
+
+INSTANTIATE_TEST_SUITE_P(, ReleasedCCopy, testing::Values("format-0.8"));
+
 }  // namespace
 }  // namespace lissom::released_bindings_test

@@ -1,16 +1,20 @@
-// The data of the features that RocksDB's C API gained in 0.7.0 opens whole:
-// user-defined timestamps, exported column families, and files with write
-// times. The README of tests/testdata/released describes the samples.
+// The data of the features that RocksDB's C API gained in 0.7.0 and 0.8.0 opens
+// whole: user-defined timestamps, exported column families, and values with
+// write times. The README of tests/testdata/released describes the samples.
 #include <cstdint>
 #include <filesystem>
 #include <map>
 #include <optional>
+#include <ostream>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
@@ -43,7 +47,22 @@ using ::testing::IsEmpty;
 
 class ReleasedFeatures : public released::ReleasedFixture {
  protected:
-  ReleasedFeatures() : ReleasedFixture("format-0.7") {}
+  explicit ReleasedFeatures(const std::string& format = "format-0.7")
+      : ReleasedFixture(format) {}
+
+  // Opens the database with the TTL that ends at `end`, in seconds since 1970,
+  // and compacts it. The family "add" merges, so it gets no TTL.
+  void ExpireUpTo(int64_t end, Layout layout) {
+    const auto ttl = static_cast<int>(absl::ToUnixSeconds(absl::Now()) - end);
+    ASSERT_GT(ttl, 0) << "the clock is behind the samples";
+    for (size_t i = 0; i < layout.ttls.size(); ++i) {
+      layout.ttls[i] = std::string_view(layout.families[i]) == "add" ? 0 : ttl;
+    }
+    ASSERT_EQ(Open(layout), "");
+    for (const auto& [name, family] : families_) {
+      rocksdb_compact_range_cf(db_, family, nullptr, 0, nullptr, 0);
+    }
+  }
 
   // Returns an error, or "".
   std::string Ingest(const std::string& family, const std::string& sample) {
@@ -341,17 +360,26 @@ TEST_F(ReleasedExports, AnInterruptedImportCanBeRepeated) {
 
 // --- A file whose values end with their write times
 
-class ReleasedWriteTimes : public ReleasedFeatures {
- protected:
-  static constexpr uint32_t kNow = 1799150417;
+struct AgedFile {
+  const char* format;
+  uint32_t now;   // The write time of the first value.
+  uint32_t step;  // Each value is so many seconds older than the one before.
 
-  ReleasedWriteTimes() {
+  friend void PrintTo(const AgedFile& file, std::ostream* out) {
+    *out << file.format;
+  }
+};
+
+class ReleasedWriteTimes : public ReleasedFeatures,
+                           public testing::WithParamInterface<AgedFile> {
+ protected:
+  ReleasedWriteTimes() : ReleasedFeatures(GetParam().format) {
     EXPECT_THAT(ExpectedLine("write-times.sst"),
-                HasSubstr(absl::StrCat(R"("now": )", kNow, "}")));
+                HasSubstr(absl::StrCat(R"("now": )", GetParam().now)));
   }
 
   static uint32_t WriteTimeOf(size_t index) {
-    return kNow - 400 * static_cast<uint32_t>(index);
+    return GetParam().now - GetParam().step * static_cast<uint32_t>(index);
   }
 
   // Returns the entries of write-times.sst without their write times.
@@ -371,7 +399,7 @@ class ReleasedWriteTimes : public ReleasedFeatures {
   }
 };
 
-TEST_F(ReleasedWriteTimes, AreStoredInAFamilyWithATtl) {
+TEST_P(ReleasedWriteTimes, AreStoredInAFamilyWithATtl) {
   ASSERT_EQ(Create(released::WithTtl()), "");
   ASSERT_EQ(Ingest("long", "write-times.sst"), "");
   ASSERT_EQ(Open(released::WithTtl()), "");
@@ -387,7 +415,17 @@ TEST_F(ReleasedWriteTimes, AreStoredInAFamilyWithATtl) {
   }
 }
 
-TEST_F(ReleasedWriteTimes, StayPartOfTheValuesWithoutATtl) {
+TEST_P(ReleasedWriteTimes, DecideWhatAShorterTtlRemoves) {
+  ASSERT_EQ(Create(released::WithTtl()), "");
+  ASSERT_EQ(Ingest("long", "write-times.sst"), "");
+  ASSERT_NO_FATAL_FAILURE(
+      ExpireUpTo(WriteTimeOf(100) - GetParam().step / 2, released::WithTtl()));
+  Entries entries = BareEntries();
+  entries.resize(101);
+  EXPECT_EQ(Scan(families_.at("long")), entries);
+}
+
+TEST_P(ReleasedWriteTimes, StayPartOfTheValuesWithoutATtl) {
   ASSERT_EQ(Create({.families = {"default"}}), "");
   ASSERT_EQ(Ingest("default", "write-times.sst"), "");
   Entries entries = BareEntries();
@@ -395,6 +433,65 @@ TEST_F(ReleasedWriteTimes, StayPartOfTheValuesWithoutATtl) {
     AppendFixed32(&entries[i].second, WriteTimeOf(i));
   }
   EXPECT_EQ(Scan(families_.at("default")), entries);
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    , ReleasedWriteTimes,
+    testing::Values(AgedFile{"format-0.7", 1799150417, 400},
+                    AgedFile{"format-0.8", 1799520704, 400'000}));
+
+// --- A database with a TTL that 0.6.0 began, and 0.8.0 continued
+
+class ReleasedTtl : public ReleasedFeatures {
+ protected:
+  ReleasedTtl() : ReleasedFeatures("format-0.8") {}
+
+  void ExpectTtlOfEachOpenDecides(const std::string& sample) {
+    const std::string expected = ExpectedLine(sample);
+    // The family "short" was written with 5 seconds, which no longer count.
+    ASSERT_EQ(Open(layout_), "");
+    EXPECT_THAT(expected, HasSubstr(Digests("families")));
+    // These times are among the ingested values, before the puts of 0.8.0, and
+    // after them. Values of 0.6.0 and merged values outlive all three.
+    for (const int64_t end : {1799480503, 1799520503, 1799520707}) {
+      ASSERT_NO_FATAL_FAILURE(ExpireUpTo(end, layout_));
+      EXPECT_THAT(expected, HasSubstr(Digests(absl::StrCat(end))));
+    }
+    ASSERT_EQ(Open(layout_), "");
+    for (const auto& [name, family] : families_) {
+      ASSERT_EQ(
+          ErrorOf(rocksdb_put_cf, db_, write_, family, "new", 3, "12345678", 8),
+          "");
+      EXPECT_EQ(Get(family, "new"), "12345678") << name;
+    }
+  }
+
+ private:
+  // Returns the text that expected.jsonl has for all families under `label`.
+  std::string Digests(const std::string& label) {
+    std::vector<std::string> digests;
+    for (const char* const name : layout_.families) {
+      const Entries entries = Scan(families_.at(name));
+      ExpectGetsAgree(families_.at(name), entries);
+      digests.push_back(Digest(name, entries));
+    }
+    return absl::StrCat("\"", label, "\": {", absl::StrJoin(digests, ", "),
+                        "}");
+  }
+
+  const Layout layout_ = {
+      .families = {"default", "long", "short", "add"},
+      .ttls = {0, released::kSixtyYears, released::kSixtyYears, 0}};
+};
+
+TEST_F(ReleasedTtl, ThatWasKilledFollowsTheTtlOfEachOpen) {
+  Copy("ttl-killed", path_);
+  ExpectTtlOfEachOpenDecides("ttl-killed");
+}
+
+TEST_F(ReleasedTtl, ThatIsRestoredFollowsTheTtlOfEachOpen) {
+  ASSERT_EQ(Restore("ttl-backups"), "");
+  ExpectTtlOfEachOpenDecides("ttl-backups");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// What lissomd 0.3.0 to 0.6.0 stored gives the same answers to Redis clients
-// today. The samples are cluster-2 to cluster-5 in tests/testdata/released,
+// What lissomd 0.3.0 to 0.8.0 stored gives the same answers to Redis clients
+// today. The samples are cluster-2 to cluster-6 in tests/testdata/released,
 // whose README describes them. Their addresses are part of the data, so the
 // servers of a cluster meet over a network in memory, and only their ports for
 // clients are real.
@@ -47,7 +47,6 @@ using Words = std::vector<std::string>;
 constexpr char kData[] = LISSOM_RELEASED_DATA "/";
 constexpr absl::Duration kWaitTimeout = absl::Minutes(2);
 constexpr int kDatabases = 16;
-constexpr int kEventualDatabase = 1;
 
 // A line of expected.txt.
 struct Key {
@@ -59,6 +58,12 @@ struct Key {
   bool is_counter = false;
   bool is_row = false;  // There are many, so only their values are compared.
   std::string context = {};  // Of siblings, as the release gave it out.
+};
+
+// The contents of expected.txt.
+struct Model {
+  std::vector<Key> keys;
+  std::optional<int> eventual_database = 1;
 };
 
 // Scores are compared as numbers, because one number has several spellings.
@@ -89,7 +94,6 @@ Key ParseKey(const std::string& line) {
   auto first_item = words.begin() + 2;
   if (key.type == "eventual") {
     key.type = "siblings";
-    key.database = kEventualDatabase;
     key.context = *first_item++;
   } else if (key.type == "strong" || key.type == "counter") {
     key.is_counter = key.type == "counter";
@@ -126,18 +130,29 @@ void AddRows(const std::string& line, std::vector<Key>& keys) {
   }
 }
 
-std::vector<Key> KeysOf(const std::string& state) {
-  std::vector<Key> keys;
+Model ModelOf(const std::string& state) {
+  Model model;
   std::ifstream file(absl::StrCat(kData, state, "/expected.txt"));
   for (std::string line; std::getline(file, line);) {
     if (line.starts_with("rows ")) {
-      AddRows(line, keys);
+      AddRows(line, model.keys);
+    } else if (line == "eventual-db 'none'") {
+      model.eventual_database.reset();
+    } else if (line.starts_with("eventual-db ")) {
+      model.eventual_database = std::stoi(Unquote(line.substr(line.find(' '))));
     } else {
-      keys.push_back(ParseKey(line));
+      model.keys.push_back(ParseKey(line));
     }
   }
-  EXPECT_GT(keys.size(), state.ends_with("replaced") ? 180 : 400) << state;
-  return keys;
+  for (Key& key : model.keys) {
+    if (key.type == "siblings")
+      key.database = model.eventual_database.value_or(-1);
+  }
+  const size_t least = state.starts_with("cluster-6") ? 110
+                       : state.ends_with("replaced")  ? 180
+                                                      : 400;
+  EXPECT_GT(model.keys.size(), least) << state;
+  return model;
 }
 
 class Client {
@@ -205,14 +220,19 @@ Words ItemsOf(Client& client, const Key& key) {
   return {reply.begin() + 3, reply.end()};
 }
 
-void ExpectAllKeys(uint16_t port, const std::vector<Key>& keys) {
+void ExpectAllKeys(uint16_t port, const Model& model) {
   Client client(port);
   for (int database = 0; database < kDatabases; ++database) {
     client.Select(database);
+    // Only an eventual database has consistency levels.
+    EXPECT_EQ(
+        client.Call({"LISSOM", "LEVEL"}).at(0).contains("needs an eventual"),
+        model.eventual_database != database)
+        << "in database " << database;
     const Words listed = client.Call({"KEYS", "*"});
     std::multiset<std::string> found(listed.begin(), listed.end());
     std::multiset<std::string> live;
-    for (const Key& key : keys) {
+    for (const Key& key : model.keys) {
       if (key.database != database) continue;
       SCOPED_TRACE(absl::StrCat(absl::CEscape(key.name), " in ", database));
       ASSERT_EQ(ItemsOf(client, key), key.items);
@@ -271,9 +291,9 @@ void Change(Client& client, Key& key, bool with_context) {
   }
 }
 
-void ChangeAll(uint16_t port, std::vector<Key>& keys, bool with_contexts) {
+void ChangeAll(uint16_t port, Model& model, bool with_contexts) {
   Client client(port);
-  for (Key& key : keys) Change(client, key, with_contexts);
+  for (Key& key : model.keys) Change(client, key, with_contexts);
 }
 
 // The parameter is the folder of a cluster.
@@ -299,12 +319,13 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
   uint16_t port(int number) { return servers_.at(number).port->port(); }
 
   // Copies a state of the cluster, and returns the keys that it has.
-  std::vector<Key> Copy(const std::string& state,
-                        const std::string& folder = "") {
-    const std::string sample = absl::StrCat(GetParam(), "/", state);
+  Model Copy(const std::string& state, const std::string& folder = "") {
+    return CopySample(absl::StrCat(GetParam(), "/", state), folder);
+  }
+  Model CopySample(const std::string& sample, const std::string& folder) {
     std::filesystem::copy(kData + sample, scratch_.path() + folder,
                           std::filesystem::copy_options::recursive);
-    return KeysOf(sample);
+    return ModelOf(sample);
   }
 
   // Makes the directories of servers 1 to 3 from the backup in "/parts".
@@ -325,7 +346,7 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
     return absl::OkStatus();
   }
 
-  void ExpectRestored(std::vector<Key>& keys) {
+  void ExpectRestored(Model& keys) {
     ASSERT_OK(Start({1, 2, 3}));
     ExpectAllKeys(port(1), keys);
     // A restored cluster refuses the contexts of the old one.
@@ -389,7 +410,7 @@ class ReleasedServers : public ::testing::TestWithParam<std::string> {
 };
 
 TEST_P(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
-  const std::vector<Key> keys = Copy("stopped");
+  const Model keys = Copy("stopped");
   ASSERT_EQ(Start({1, 3, 4, 5}), absl::OkStatus());
   for (const int number : {1, 3, 4}) ExpectAllKeys(port(number), keys);
 
@@ -406,7 +427,7 @@ TEST_P(ReleasedServers, ThatWereStoppedHaveTheirMapAndKeys) {
 }
 
 TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
-  std::vector<Key> keys = Copy("killed");
+  Model keys = Copy("killed");
   ASSERT_EQ(Start({1, 3, 4, 5}), absl::OkStatus());
   ChangeAll(port(3), keys, /*with_contexts=*/true);
   join_ = cluster::JoinOptions{.through = {AddressOf(1)}};
@@ -421,19 +442,19 @@ TEST_P(ReleasedServers, ThatWereKilledTakeChangesANewServerAndASweep) {
 // raise the feature level.
 // Server 3 has missed the last writes, so each of them is on one disk only.
 TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutAThirdCopy) {
-  const std::vector<Key> keys = Copy("killed");
+  const Model keys = Copy("killed");
   ASSERT_EQ(Start({3, 4}), absl::OkStatus());
   ExpectAllKeys(port(3), keys);
 }
 
 TEST_P(ReleasedServers, ThatWereKilledHaveAllKeysWithoutTheLastServer) {
-  const std::vector<Key> keys = Copy("killed");
+  const Model keys = Copy("killed");
   ASSERT_EQ(Start({1, 3}), absl::OkStatus());
   ExpectAllKeys(port(1), keys);
 }
 
 TEST_P(ReleasedServers, HaveMadeABackupThatRestores) {
-  std::vector<Key> keys = Copy("backup", "/parts");
+  Model keys = Copy("backup", "/parts");
   ASSERT_OK(Restore({1, 3, 4, 5}, /*accept_loss=*/false));
   ExpectRestored(keys);
 }
@@ -468,7 +489,7 @@ INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedServers,
 class ReleasedPair : public ReleasedServers {
  protected:
   void ExpectAllKeysWithOnly(int first, int second) {
-    const std::vector<Key> keys = Copy("stopped");
+    const Model keys = Copy("stopped");
     ASSERT_OK(Start({first, second}));
     ExpectAllKeys(port(first), keys);
   }
@@ -489,7 +510,7 @@ INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedPair,
 class ReleasedMajority : public ReleasedServers {};
 
 TEST_P(ReleasedMajority, HasMadeABackupThatRestoresIfALossIsAccepted) {
-  std::vector<Key> keys = Copy("backup-majority", "/parts");
+  Model keys = Copy("backup-majority", "/parts");
   EXPECT_THAT(Restore({1, 4, 5}, /*accept_loss=*/false).ToString(),
               HasSubstr("--accept-loss"));
   ASSERT_OK(Restore({1, 4, 5}, /*accept_loss=*/true));
@@ -503,6 +524,43 @@ INSTANTIATE_TEST_SUITE_P(OfVersion050, ReleasedMajority,
 INSTANTIATE_TEST_SUITE_P(OfVersion060, ReleasedMajority,
                          ::testing::Values("cluster-5"));
 
+// The parameter is the name of a sample with three servers. No server is told
+// the number of the eventual database, so it must come from the stored map.
+class ReleasedNumbering : public ReleasedServers {
+ protected:
+  Model CopyState(const std::string& suffix, const std::string& folder) {
+    return CopySample("cluster-6/" + GetParam() + suffix, folder);
+  }
+};
+
+TEST_P(ReleasedNumbering, IsKeptWithoutServer3) {
+  const Model keys = CopyState("", "");
+  ASSERT_OK(Start({1, 2}));
+  ExpectAllKeys(port(1), keys);
+}
+
+TEST_P(ReleasedNumbering, IsKeptWithoutServer1AndByANewServer) {
+  Model keys = CopyState("", "");
+  ASSERT_OK(Start({2, 3}));
+  ExpectAllKeys(port(3), keys);
+  ASSERT_OK(Start({1}));
+  ChangeAll(port(1), keys, /*with_contexts=*/true);
+  join_ = cluster::JoinOptions{.through = {AddressOf(1)}};
+  ASSERT_OK(Start({4}));
+  ASSERT_OK(node(4).AwaitSettled(kWaitTimeout));
+  ASSERT_OK(Sweep(4));
+  ExpectAllKeys(port(4), keys);
+}
+
+TEST_P(ReleasedNumbering, IsRestoredFromABackup) {
+  Model keys = CopyState("-backup", "/parts");
+  ASSERT_OK(Restore({1, 2, 3}, /*accept_loss=*/false));
+  ExpectRestored(keys);
+}
+
+INSTANTIATE_TEST_SUITE_P(OfVersion080, ReleasedNumbering,
+                         ::testing::Values("strong", "eventual-7"));
+
 // A server that is alone may change its address, so the real program runs.
 class ReleasedSingleServer : public ::testing::TestWithParam<std::string> {
  protected:
@@ -512,6 +570,22 @@ class ReleasedSingleServer : public ::testing::TestWithParam<std::string> {
                           scratch_.path(),
                           std::filesystem::copy_options::recursive);
     return {"--dir", scratch_.path(), "--listen", "127.0.0.1:0"};
+  }
+
+  void ExpectKeysAtTwoStarts(const std::string& sample) {
+    const Words arguments = ArgumentsFor(sample);
+    Model keys = ModelOf(sample);
+    for (const bool is_first_start : {true, false}) {
+      LissomdProcess server(arguments);
+      const uint16_t port = server.ReadPort();
+      ExpectAllKeys(port, keys);
+      if (is_first_start) {
+        ChangeAll(port, keys, /*with_contexts=*/true);
+        EXPECT_THAT(Client(port).Call({"LISSOM", "SWEEP"}), ElementsAre("OK"));
+      }
+      server.Signal(SIGTERM);
+      ASSERT_EQ(server.Await(), 0) << server.unread();
+    }
   }
 
   void ExpectRefused(const std::string& sample, const std::string& reason) {
@@ -525,19 +599,7 @@ class ReleasedSingleServer : public ::testing::TestWithParam<std::string> {
 };
 
 TEST_P(ReleasedSingleServer, ThatWasKilledHasNoFlushedKeyAndAllOthers) {
-  const Words arguments = ArgumentsFor(GetParam() + "/single");
-  std::vector<Key> keys = KeysOf(GetParam() + "/single");
-  for (const bool is_first_start : {true, false}) {
-    LissomdProcess server(arguments);
-    const uint16_t port = server.ReadPort();
-    ExpectAllKeys(port, keys);
-    if (is_first_start) {
-      ChangeAll(port, keys, /*with_contexts=*/true);
-      EXPECT_THAT(Client(port).Call({"LISSOM", "SWEEP"}), ElementsAre("OK"));
-    }
-    server.Signal(SIGTERM);
-    ASSERT_EQ(server.Await(), 0) << server.unread();
-  }
+  ExpectKeysAtTwoStarts(GetParam() + "/single");
 }
 
 TEST_P(ReleasedSingleServer, IsRefusedAfterAForcedWrite) {
@@ -551,6 +613,16 @@ TEST_P(ReleasedSingleServer, IsRefusedAsACheckpoint) {
 INSTANTIATE_TEST_SUITE_P(, ReleasedSingleServer,
                          ::testing::Values("cluster-3", "cluster-4",
                                            "cluster-5"));
+
+class ReleasedSingleNumbering : public ReleasedSingleServer {};
+
+TEST_P(ReleasedSingleNumbering, ComesFromTheStoredMap) {
+  ExpectKeysAtTwoStarts(GetParam());
+}
+
+INSTANTIATE_TEST_SUITE_P(OfVersion080, ReleasedSingleNumbering,
+                         ::testing::Values("cluster-6/single",
+                                           "cluster-6/upgraded"));
 
 // Only the real program rejoins. Its ports are part of the data.
 class ReleasedReplacedServer : public ::testing::TestWithParam<std::string> {};
@@ -574,7 +646,7 @@ TEST_P(ReleasedReplacedServer, HandsItsEventualWritesOverWhenItRejoins) {
   ASSERT_NE(servers.at(3).ReadLineWith("is ready"), "");
   ASSERT_THAT(Client(7413).Call({"LISSOM", "WAIT", "120000"}),
               ElementsAre("OK"));
-  ExpectAllKeys(7411, KeysOf(sample));
+  ExpectAllKeys(7411, ModelOf(sample));
   for (const auto& file : std::filesystem::directory_iterator(scratch.path())) {
     const std::string extension = file.path().extension().string();
     EXPECT_NE(extension, ".pending") << "the hand-over has not finished";

@@ -38,6 +38,7 @@ class ReleasedDataTest {
   private static final Path RELEASED = Path.of(System.getProperty("lissom.released.data"));
   private static final Path JAR_0_6 = RELEASED.resolve("format-0.6/jar");
   private static final Path JAR_0_7 = RELEASED.resolve("format-0.7/jar");
+  private static final Path JAR_0_8 = RELEASED.resolve("format-0.8/jar");
   private static final Map<String, Integer> TTL_SECONDS =
       Map.of("long", 60 * 365 * 24 * 3600, "short", 5);
   private static final Set<String> WITHOUT_OPERATOR =
@@ -56,7 +57,7 @@ class ReleasedDataTest {
 
   static Stream<Path> samples() throws IOException {
     List<Path> samples = new ArrayList<>();
-    for (Path folder : List.of(JAR_0_6, JAR_0_7)) {
+    for (Path folder : List.of(JAR_0_6, JAR_0_7, JAR_0_8)) {
       for (String line : Files.readAllLines(folder.resolve("expected.txt"))) {
         samples.add(folder.resolve(line.split(" ")[0]));
       }
