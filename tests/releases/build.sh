@@ -42,7 +42,9 @@ if [[ ! -f $header.gch ]]; then
     absl/container/inlined_vector.h absl/status/statusor.h absl/strings/str_cat.h \
     absl/strings/str_format.h absl/strings/str_join.h absl/strings/str_split.h \
     absl/synchronization/mutex.h absl/time/clock.h >"$header"
-  g++ -std=c++20 "${flags[@]}" -x c++-header "$header" -o "$header.gch"
+  # g++ ignores the result unless it has the language standard of the sources.
+  standard=$(sed -n 's/.*set(CMAKE_CXX_STANDARD \([0-9]*\))/\1/p' source/cmake/lissom.cmake)
+  g++ "-std=c++$standard" "${flags[@]}" -x c++-header "$header" -o "$header.gch"
 fi
 batches=
 [[ -e source/cmake/batches.cmake ]] || batches=$repository/tests/releases/batches_0.2.0.cmake

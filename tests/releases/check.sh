@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# Tests today's build together with real builds of the releases 0.2.0 and 0.7.0:
+# Tests today's build together with real builds of the releases 0.2.0 and 0.8.0:
 #
-#   tests/releases/check.sh BUILD WORKDIR    BUILD is the directory that ./dev build fills
+#   tests/releases/check.sh BUILD WORKDIR    BUILD is what ./dev build and ./dev bindings fill
 #
 # - Today's program reads and changes the databases, backups and dumps of these releases.
 # - They reject what today's program has written, and change nothing.
-# - The C++ examples of 0.7.0 compile and run with today's library.
-# - A cluster of 0.7.0 is upgraded under load.
+# - The C++ examples of 0.8.0 compile and run with today's library.
+# - A cluster of 0.8.0 is upgraded under load. So is one of 0.7.0, whose feature level then rises.
 #
-# These are the oldest release that knows feature flags, and the newest one. CI tests the data
-# of every release with the samples in tests/testdata/released. The releases are built in
+# 0.2.0 is the oldest release that knows feature flags, and 0.8.0 is the newest one. CI tests the
+# data of every release with the samples in tests/testdata/released. The releases are built in
 # WORKDIR (build.sh), where a later run finds them again.
 set -euo pipefail
 if [[ $# != 2 ]]; then
@@ -20,11 +20,12 @@ here=$(cd "$(dirname -- "$0")" && pwd)
 build=$(cd "$1" && pwd)
 mkdir -p "$2"
 work=$(cd "$2" && pwd)
-declare -A cli=([main]=$build/src/tools/cli/lissom [0.2.0]=$work/0.2.0/lissom [0.7.0]=$work/0.7.0/lissom)
+declare -A cli=([main]=$build/src/tools/cli/lissom [0.2.0]=$work/0.2.0/lissom [0.8.0]=$work/0.8.0/lissom)
 new_server=$build/src/server/lissomd
 
 "$here/build.sh" 4cce767 "$work/0.2.0" lissom
-"$here/build.sh" ff630bc4 "$work/0.7.0" lissom lissomd
+"$here/build.sh" b5fb16d7 "$work/0.8.0" lissom lissomd
+"$here/build.sh" ff630bc4 "$work/0.7.0" lissomd
 
 # shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
 source "$here/../src/distributed/cluster/tasks/lib.sh" "$new_server"
@@ -47,7 +48,7 @@ records() {
 has() {  # has VERSION DATABASE FILE [OPTION...]
   local options=("${@:4}")
   ((${#options[@]} > 0)) || options=(--family default)
-  [[ $1 != main ]] || options+=(--drop-expiry --keep-formulas)
+  [[ $1 == 0.2.0 ]] || options+=(--drop-expiry --keep-formulas)
   as "$1" dump "$2" --format tsv "${options[@]}" >dumped
   cmp dumped "$3" || fail "$1 does not find the entries of $3 in $2"
 }
@@ -104,15 +105,15 @@ rejects() {  # rejects VERSION DATABASE COMMAND...
 
 all_reject() {  # all_reject DATABASE
   local release
-  for release in 0.2.0 0.7.0; do
+  for release in 0.2.0 0.8.0; do
     rejects "$release" "$1" "get $1 key000002" "put $1 otter urchins" "compact $1" "verify $1"
   done
-  rejects 0.7.0 "$1" "repair $1"
+  rejects 0.8.0 "$1" "repair $1"
 }
 
 # --- Old data opens
 
-for release in 0.2.0 0.7.0; do
+for release in 0.2.0 0.8.0; do
   write_plain "$release" "plain-$release"
   has main "plain-$release" plain.tsv
   has "$release" "plain-$release" plain.tsv  # Reads leave the database to the release.
@@ -138,23 +139,23 @@ records 1 300 2000 >blobs.tsv
 declare -A flags=([rows]='--compression frames' [blobs]='--min-blob-size 1000')
 for name in rows fields large ingested blobs; do
   # shellcheck disable=SC2086  # The flags are words.
-  as 0.7.0 load "$name" "$name.tsv" --create ${flags[$name]:-} >/dev/null
-  as 0.7.0 backup create "$name.backups" "$name" >/dev/null
+  as 0.8.0 load "$name" "$name.tsv" --create ${flags[$name]:-} >/dev/null
+  as 0.8.0 backup create "$name.backups" "$name" >/dev/null
   as main backup restore "$name.backups" "$name.restored" >/dev/null
   as main load "$name.restored" "$name.tsv" --format tsv >/dev/null
   for database in "$name"{,.restored}; do opens_whole "$database" "$name.tsv"; done
 done
-echo "today's program opens frames, packed values, ingested tables, blob files and backups of 0.7.0"
+echo "today's program opens frames, packed values, ingested tables, blob files and backups of 0.8.0"
 
-# 0.7.0 saves frames under the name `auto`, and marks the lists in which `auto` packs values.
+# The name `auto` meant `frames` in earlier releases, so both must keep their meaning.
 for compression in frames auto; do
   written=settings-$compression
   {
-    as 0.7.0 load "$written" rows.tsv --create --compression "$compression" --bloom-bits 7
-    as 0.7.0 create-family "$written" reversed --comparator reverse-bytewise
-    as 0.7.0 put "$written" otter urchins --family reversed --expires 2200-01-01T00:00:00Z
-    as 0.7.0 backup create "$written.backups" "$written"
-    as 0.7.0 dump "$written" "$written.jsonl" --all-families
+    as 0.8.0 load "$written" rows.tsv --create --compression "$compression" --bloom-bits 7
+    as 0.8.0 create-family "$written" reversed --comparator reverse-bytewise
+    as 0.8.0 put "$written" otter urchins --family reversed --expires 2200-01-01T00:00:00Z
+    as 0.8.0 backup create "$written.backups" "$written"
+    as 0.8.0 dump "$written" "$written.jsonl" --all-families
     as main backup restore "$written.backups" "$written.restored"
     as main load "$written.loaded" "$written.jsonl" --all-families --create
   } >/dev/null
@@ -166,7 +167,7 @@ for compression in frames auto; do
     expect 2200-01-01T00:00:00 as main get copy otter --family reversed --expiry
   done
 done
-echo "today's program keeps the settings in the databases, backups and dumps of 0.7.0"
+echo "today's program keeps the settings in the databases, backups and dumps of 0.8.0"
 
 # --- New data is rejected
 
@@ -180,24 +181,27 @@ write_plain main new
   as main repair new.repaired
 } >/dev/null
 for database in new{,.checkpoint,.restored,.repaired}; do all_reject "$database"; done
-rejects 0.7.0 new.backups 'backup restore new.backups by-release'
+rejects 0.8.0 new.backups 'backup restore new.backups by-release'
 echo "the releases reject today's databases, checkpoints and backups, and change nothing"
 
-# --- The examples of 0.7.0
+# --- The examples of 0.8.0
 
 cmake --install "$build" --prefix "$PWD/installed" >install.log
 PKG_CONFIG_PATH=$(dirname -- "$(find "$PWD/installed" -name lissom.pc)")
 export PKG_CONFIG_PATH
-for source in "$work"/0.7.0/source/examples/*.cc; do
+libraries=${PKG_CONFIG_PATH%/*}
+for source in "$work"/0.8.0/source/examples/*.cc; do
   name=$(basename -- "$source" .cc) module=lissom
   [[ $name != cluster_* ]] || module=lissom-cluster
-  # shellcheck disable=SC2046  # The flags are words.
-  g++ -std=c++20 "$source" -o example $(pkg-config --cflags --libs "$module") ||
-    fail "the example $name of 0.7.0 does not compile"
-  LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} timeout 60 ./example "$PWD/$name.db" >example.log 2>&1 ||
-    fail "the example $name of 0.7.0 has failed"
+  # The path keeps pkg-config from finding a real RocksDB.
+  [[ $name != rocksdb_* ]] || module=$libraries/lissom-rocksdb/lib/pkgconfig/rocksdb.pc
+  link=$(pkg-config --cflags --libs "$module")
+  # shellcheck disable=SC2086  # The flags are words.
+  g++ -std=c++20 "$source" -o example $link || fail "the example $name of 0.8.0 does not compile"
+  LD_LIBRARY_PATH=$libraries timeout 60 ./example "$PWD/$name.db" >example.log 2>&1 ||
+    fail "the example $name of 0.8.0 has failed"
 done
-echo "the examples of 0.7.0 run with today's library"
+echo "the examples of 0.8.0 run with today's library"
 
 # --- Servers
 
@@ -207,13 +211,15 @@ await prints '"level": 6' redis-cli -p 7101 LISSOM STATUS
 await prints 1 redis-cli -p 7101 HSET otter eats urchins
 stop 1
 as main dump server1 --format ldb --family default >server.before
-expect 'newer lissom' timeout 60 "$work/0.7.0/lissomd" --dir server1 --listen "$host:7101"
+expect 'newer lissom' timeout 60 "$work/0.8.0/lissomd" --dir server1 --listen "$host:7101"
 as main dump server1 --format ldb --family default >server.after
-cmp server.before server.after || fail "0.7.0 has changed the entries of a server"
+cmp server.before server.after || fail "0.8.0 has changed the entries of a server"
 start 1
 await prints urchins redis-cli -p 7101 HGET otter eats
 stop 1
-echo "0.7.0 rejects the directory of today's server, and changes no entry"
+echo "0.8.0 rejects the directory of today's server, and changes no entry"
 
-printf 'upgrade from 0.7.0: '
-bash "$here/../src/distributed/cluster/tasks/upgrade.sh" "$new_server" "$work/0.7.0/lissomd"
+for release in 0.8.0 0.7.0; do
+  printf 'upgrade from %s: ' "$release"
+  bash "$here/../src/distributed/cluster/tasks/upgrade.sh" "$new_server" "$work/$release/lissomd"
+done
