@@ -58,6 +58,27 @@ inline uint64_t MaxDescriptors();
 inline void NameThisThread(const char* name);
 // Is this the thread with which the process began?
 inline bool IsMainThread();
+// Timed waits for such a condition variable do not depend on the wall clock.
+inline void InitCondition(pthread_cond_t* cv) {
+  pthread_condattr_t attributes;
+  ::pthread_condattr_init(&attributes);
+#ifndef __APPLE__
+  ::pthread_condattr_setclock(&attributes, CLOCK_MONOTONIC);
+#endif
+  ::pthread_cond_init(cv, &attributes);
+  ::pthread_condattr_destroy(&attributes);
+}
+inline void WaitFor(pthread_cond_t* cv, pthread_mutex_t* mu, timespec time) {
+#ifdef __APPLE__
+  ::pthread_cond_timedwait_relative_np(cv, mu, &time);
+#else
+  timespec end = {};
+  ::clock_gettime(CLOCK_MONOTONIC, &end);
+  end.tv_sec += time.tv_sec + (end.tv_nsec + time.tv_nsec) / 1'000'000'000;
+  end.tv_nsec = (end.tv_nsec + time.tv_nsec) % 1'000'000'000;
+  ::pthread_cond_timedwait(cv, mu, &end);
+#endif
+}
 
 // The CPU affinity and the priority of the thread that constructs it, which a
 // new thread inherits from the one that starts it.
