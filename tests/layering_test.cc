@@ -318,6 +318,25 @@ TEST(Layering, NoSourceCallsABareFsync) {
                                    "util/os/system/files_portable.cc"));
 }
 
+// With some standard libraries these calls wait on the wall clock, even if they
+// are given a duration. Abseil's always do. Use CondVar::WaitFor instead.
+TEST(Layering, NoSourceHasATimedWaitOnTheWallClock) {
+  for (const char* const word : {"_for", "_until"}) {
+    EXPECT_THAT(
+        SourcesWith(word,
+                    R"(\b(wait|try_lock|try_acquire)(_shared)?_(for|until)\()"),
+        testing::IsEmpty());
+  }
+  EXPECT_THAT(
+      SourcesWith(
+          "With",
+          R"(\b(Wait|Await|(Reader|Writer)?LockWhen|WaitForNotification)With(Timeout|Deadline)\b)"),
+      testing::IsEmpty());
+  EXPECT_THAT(
+      SourcesWith("timed", R"(\b(pthread|sem|cnd|mtx)_\w*timed|timed_mutex)"),
+      testing::ElementsAre("util/os/system/process.h"));
+}
+
 TEST(Layering, OnlyOneFolderAsksWhichSystemItIs) {
   const auto sources = SourcesWith("__", "__(APPLE|linux|GLIBC)__");
   EXPECT_FALSE(sources.empty());

@@ -2,15 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
-#include <condition_variable>
 #include <cstdio>
 #include <ctime>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/time/time.h"
+#include "util/threads/mutex.h"
+#include "util/threads/on_stop.h"
 
 namespace lissom::bench {
 namespace {
@@ -68,13 +69,19 @@ void Progress::Watch(Engine& engine, Workers workers,
   constexpr auto kNever = Clock::time_point::max();
   auto lines_at = lines_every.count() > 0 ? seen.began + lines_every : kNever;
   auto row_at = row_every.count() > 0 ? seen.began + row_every : kNever;
-  std::mutex mu;
-  std::condition_variable_any never_notified;
-  std::unique_lock lock(mu);
+  Mutex mu;
+  CondVar stopped;
+  const OnStop wake(stop, [&] {
+    const MutexLock lock(mu);
+    stopped.Signal();
+  });
+  const MutexLock lock(mu);
   while (true) {
     const auto next = std::min(lines_at, row_at);
-    if (never_notified.wait_until(lock, stop, next,
-                                  [next] { return Clock::now() >= next; })) {
+    if (!stop.stop_requested()) {
+      stopped.WaitFor(mu, absl::FromChrono(next - Clock::now()));
+    }
+    if (Clock::now() >= next) {
       if (next == row_at) {
         AddRow(workers, &seen);
         row_at += row_every;

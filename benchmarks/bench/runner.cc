@@ -2,14 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
-#include <condition_variable>
 #include <latch>
-#include <mutex>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "util/status_macros.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::bench {
 namespace {
@@ -85,24 +85,21 @@ class Run {
     worker.ended = Clock::now();
     if (!results_[i].ok()) shared_.stop = true;
     if (!counts) return;
-    const std::lock_guard lock(mu_);
-    if (--working_ == 0) ended_.notify_one();
+    const MutexLock lock(mu_);
+    if (--working_ == 0) ended_.Signal();
   }
 
   void AwaitWorkers() {
-    std::unique_lock lock(mu_);
-    const auto all_ended = [this] { return working_ == 0; };
-    if (request_.interrupted == nullptr) {
-      ended_.wait(lock, all_ended);
-      return;
-    }
-    while (!ended_.wait_for(lock, std::chrono::milliseconds(100), all_ended)) {
-      if (!Interrupted()) continue;
+    const MutexLock lock(mu_);
+    while (working_ != 0) {
+      ended_.WaitFor(mu_, request_.interrupted == nullptr
+                              ? absl::InfiniteDuration()
+                              : absl::Milliseconds(100));
+      if (working_ == 0 || !Interrupted()) continue;
       shared_.stop = true;
       // Who waits in a call of the engine does not look at `stop`.
-      lock.unlock();
+      const MutexUnlock unlock(mu_);
       request_.engine.Interrupt();
-      lock.lock();
     }
   }
 
@@ -142,8 +139,8 @@ class Run {
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<absl::Status> results_;
 
-  std::mutex mu_;
-  std::condition_variable ended_;
+  Mutex mu_;
+  CondVar ended_;
   uint64_t working_ = 0;  // Workers that count. Guarded by mu_.
 };
 

@@ -4,13 +4,14 @@
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 #include <future>
 #include <memory>
 #include <thread>
 #include <tuple>
 
+#include "absl/time/time.h"
 #include "util/os/system/process.h"
+#include "util/threads/mutex.h"
 
 namespace lissom::python {
 namespace {
@@ -31,6 +32,28 @@ void BeginCall(Fork fork) {
 void EndCall(Fork fork) {
   if (fork == Fork::kWaits && --counted_calls == 0) counted_calls.notify_all();
 }
+
+// Tells the main thread that a call has ended. A std::future would wait on the
+// wall clock with some standard libraries.
+class CallEnd {
+ public:
+  void Announce() {
+    const MutexLock lock(mu_);
+    has_come_ = true;
+    cv_.Signal();
+  }
+  // Returns false if the call is still running after a short time.
+  bool AwaitBriefly() {
+    const MutexLock lock(mu_);
+    if (!has_come_) cv_.WaitFor(mu_, absl::Milliseconds(20));
+    return has_come_;
+  }
+
+ private:
+  Mutex mu_;
+  CondVar cv_;
+  bool has_come_ ABSL_GUARDED_BY(mu_) = false;
+};
 
 }  // namespace
 
@@ -57,21 +80,20 @@ absl::Status Interruptibly(
   std::packaged_task<absl::Status()> task(
       [&] { return work(stop.get_token()); });
   std::future<absl::Status> result = task.get_future();
+  CallEnd end;
   std::unique_ptr<std::thread> thread;
   BeginCall(fork);
   try {
     thread = std::make_unique<std::thread>([&] {
       task();
+      end.Announce();
       EndCall(fork);
     });
   } catch (...) {
     EndCall(fork);
     throw;
   }
-  const auto has_ended = [&] {
-    return result.wait_for(std::chrono::milliseconds(20)) ==
-           std::future_status::ready;
-  };
+  const auto has_ended = [&] { return end.AwaitBriefly(); };
   while (!WithoutGil(Fork::kMayHappen, has_ended)) {
     if (stop.stop_requested()) continue;
     const bool has_raised = Call(PyErr_CheckSignals) != 0;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "util/os/system/process.h"
+
 namespace lissom {
 namespace {
 
@@ -64,6 +66,8 @@ class MutexWait final : public Wait {
 
 }  // namespace
 
+CondVar::CondVar() { sys::InitCondition(&cv_); }
+
 void CondVar::WaitFor(Mutex& mu, absl::Duration time) {
   if (auto* scheduler = ThreadScheduler::Active()) {
     // The time may be over whenever other threads have run.
@@ -71,9 +75,10 @@ void CondVar::WaitFor(Mutex& mu, absl::Duration time) {
     scheduler->Reach("timed wait");
     return mu.Lock();
   }
-  const auto most = absl::ToChronoNanoseconds(std::min(time, absl::Hours(24)));
-  Sleep(mu,
-        [&](std::unique_lock<std::mutex>& lock) { cv_.wait_for(lock, most); });
+  time = std::clamp(time, absl::ZeroDuration(), absl::Hours(24));
+  mu.NoteRelease();
+  sys::WaitFor(&cv_, mu.mu_.native_handle(), absl::ToTimespec(time));
+  mu.NoteLocked();
 }
 
 void Await(Executor& executor, Mutex& mu, CondVar& cv,

@@ -1,7 +1,6 @@
-// Mutex, MutexLock and CondVar wrap the standard library's classes. They add
-// clang's thread-safety annotations and a check that the right thread holds a
-// lock. They also call the ThreadScheduler of a test, which can switch threads
-// there.
+// Mutex, MutexLock and CondVar wrap the system's primitives. They add clang's
+// thread-safety annotations and a check that the right thread holds a lock.
+// They also call the ThreadScheduler of a test, which can switch threads there.
 //
 // This is not absl::Mutex, for two reasons. The packaged Abseil looks for lock
 // cycles even in release builds, which took a sixth of the instructions of a
@@ -10,8 +9,9 @@
 #ifndef LISSOM_UTIL_THREADS_MUTEX_H_
 #define LISSOM_UTIL_THREADS_MUTEX_H_
 
+#include <pthread.h>
+
 #include <atomic>
-#include <condition_variable>
 #include <mutex>
 #include <thread>
 
@@ -122,8 +122,15 @@ class ABSL_SCOPED_LOCKABLE MutexUnlock {
   Mutex& mu_;
 };
 
+// Use it for every timed wait. Some standard libraries wait on the wall clock,
+// so setting that clock back would lengthen the wait.
 class CondVar {
  public:
+  CondVar();
+  ~CondVar() { pthread_cond_destroy(&cv_); }
+  CondVar(const CondVar&) = delete;
+  CondVar& operator=(const CondVar&) = delete;
+
   // Releases `mu`, sleeps, and takes it again. May return without a signal.
   void Wait(Mutex& mu) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     if (auto* scheduler = ThreadScheduler::Active()) {
@@ -132,37 +139,30 @@ class CondVar {
       scheduler->Block(this);
       return mu.Lock();
     }
-    Sleep(mu, [this](std::unique_lock<std::mutex>& lock) { cv_.wait(lock); });
+    mu.NoteRelease();
+    pthread_cond_wait(&cv_, mu.mu_.native_handle());
+    mu.NoteLocked();
   }
   // The same, but for at most about `time`, and at most a day.
   void WaitFor(Mutex& mu, absl::Duration time)
       ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu);
   void Signal() {
-    cv_.notify_one();
+    pthread_cond_signal(&cv_);
     NoteSignal();
   }
   void SignalAll() {
-    cv_.notify_all();
+    pthread_cond_broadcast(&cv_);
     NoteSignal();
   }
 
  private:
-  // The caller holds the lock before and after this.
-  template <typename Sleeping>
-  static void Sleep(Mutex& mu, const Sleeping& sleeping) {
-    std::unique_lock<std::mutex> lock(mu.mu_, std::adopt_lock);
-    mu.NoteRelease();
-    sleeping(lock);
-    mu.NoteLocked();
-    lock.release();
-  }
   // Under a scheduler every signal wakes all threads that wait here. This is
   // allowed, because any wait may end without a signal.
   void NoteSignal() {
     if (auto* scheduler = ThreadScheduler::Active()) scheduler->Unblock(this);
   }
 
-  std::condition_variable cv_;
+  pthread_cond_t cv_;
 };
 
 // Waits until done() is true. Requires: `mu` is held; it is released while

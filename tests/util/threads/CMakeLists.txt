@@ -10,3 +10,7 @@ lissom_test(thread_slot_test DEPS lissom::util ALONE THREADS)
 lissom_test(task_queues_test DEPS lissom::util)
 lissom_test(sync_point_test DEPS lissom::util)
 lissom_test(per_thread_test DEPS lissom::util THREADS)
+# It replaces clock_gettime, which the sanitizers replace, too.
+if(CMAKE_SYSTEM_NAME STREQUAL "Linux" AND NOT LISSOM_SANITIZE)
+  lissom_test(wall_clock_test DEPS lissom::util ALONE)
+endif()
