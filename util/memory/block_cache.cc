@@ -45,20 +45,31 @@ uint64_t HashOf(const BlockKey& key) {
 
 }  // namespace
 
-Ref<BlockSlots> BlockSlots::Create(size_t count) {
+Ref<BlockSlots> BlockSlots::Create(size_t count, BlockMemory* memory) {
   static_assert(sizeof(BlockSlots) <= kObjectSize);
-  void* const place =
-      ::operator new (kObjectSize + count * sizeof(Slot),
-                      std::align_val_t{kObjectSize}, std::nothrow);
+  const size_t bytes = kObjectSize + count * sizeof(Slot);
+  const bool pooled = memory != nullptr && BlockMemory::Suits(bytes);
+  void* place = pooled ? memory->Allocate(bytes) : nullptr;
+  if (!pooled)
+    place = ::operator new (bytes, std::align_val_t{kObjectSize}, std::nothrow);
   if (place == nullptr) return nullptr;
-  return Ref<BlockSlots>(::new (place) BlockSlots(count));
+  return Ref<BlockSlots>(::new (place) BlockSlots(count, pooled));
 }
 
-void BlockSlots::operator delete(void* slots) {
+void BlockSlots::operator delete(BlockSlots* slots, std::destroying_delete_t) {
+  const bool pooled = slots->pooled_;
+  slots->~BlockSlots();
+  if (pooled) return BlockMemory::Free(slots);
   ::operator delete (slots, std::align_val_t{kObjectSize});
 }
 
-BlockSlots::BlockSlots(size_t count) : count_(count) {
+size_t BlockSlots::charge() const {
+  const size_t bytes = kObjectSize + count_ * sizeof(Slot);
+  return pooled_ ? BlockMemory::TakenBy(bytes) : bytes;
+}
+
+BlockSlots::BlockSlots(size_t count, bool pooled)
+    : count_(count), pooled_(pooled) {
   std::uninitialized_value_construct_n(&at(0), count);
 }
 
@@ -230,14 +241,6 @@ class BlockCache::Queue {
         block->newer_;
     bytes_ -= block->charge() + kOverhead;
   }
-  template <typename Visit>
-  void ForEach(Visit visit) const {
-    for (const CachedBlock* at = oldest_; at != nullptr;) {
-      const CachedBlock* next = at->newer_;
-      visit(at);
-      at = next;
-    }
-  }
 
  private:
   const CachedBlock* oldest_ = nullptr;
@@ -252,20 +255,21 @@ class alignas(64) BlockCache::Shard {
  public:
   ~Shard() ABSL_NO_THREAD_SAFETY_ANALYSIS {  // No other user is left.
     for (const Queue& queue : queues_) {
-      queue.ForEach([](const CachedBlock* block) {
+      for (const CachedBlock* block = queue.oldest(); block != nullptr;) {
         Unlink(block);
-        block->Unref();
-      });
+        std::exchange(block, block->newer_)->Unref();
+      }
     }
   }
 
   // Evicts blocks that no longer fit.
-  void SetCapacity(size_t bytes, size_t index_bytes,
+  void SetCapacity(size_t bytes, size_t index_bytes, bool gives_rounds,
                    const CachedBlock** evicted) {
     MutexLock lock(mu_);
     if (bytes > capacity_) SetSelective(false);
     capacity_ = bytes;
     index_capacity_ = index_bytes;
+    gives_rounds_ = gives_rounds;
     MakeIndexRoom(0, evicted);
   }
 
@@ -466,7 +470,7 @@ class alignas(64) BlockCache::Shard {
                                      queues_[kSmall].bytes() > capacity_ / 10);
       const CachedBlock* block =
           from_small ? queues_[kSmall].oldest() : queues_[kMain].oldest();
-      if (spared < kMaxSpared &&
+      if (spared < kMaxSpared && (from_small || gives_rounds_) &&
           block->uses_.load(std::memory_order_relaxed) != 0) {
         from_small ? Promote(block) : AnotherRound(block);
         ++spared;
@@ -545,6 +549,7 @@ class alignas(64) BlockCache::Shard {
   Ref<Table> owner_ ABSL_GUARDED_BY(mu_);  // Owns *table_.
   size_t count_ ABSL_GUARDED_BY(mu_) = 0;
   uint8_t first_number_ ABSL_GUARDED_BY(mu_) = 0;
+  bool gives_rounds_ ABSL_GUARDED_BY(mu_) = true;
   size_t index_capacity_ ABSL_GUARDED_BY(mu_) = 0;
   std::array<Queue, size_t{2} * kKept> queues_ ABSL_GUARDED_BY(mu_);
 };
@@ -622,7 +627,7 @@ size_t BlockCache::IndexRoom() const {
 
 size_t BlockCache::Room() const {
   // If indexes are beside the cache, so are those that open tables hold.
-  const size_t taken = Excess(reserved_, IndexRoom()) + lent_;
+  const size_t taken = Excess(reserved_, IndexRoom()) + lent_ + charged_holes_;
   const size_t capacity = capacity_;
   return std::max<size_t>(Excess(capacity, taken), capacity / 8);
 }
@@ -639,7 +644,7 @@ void BlockCache::SetRoom() {
     for (size_t i = 0; i < shard_count_; ++i) {
       const CachedBlock* evicted = nullptr;
       shards_[i].SetCapacity(room / shard_count_, index_room / shard_count_,
-                             &evicted);
+                             charged_holes_ <= capacity() / 4, &evicted);
       RetireEvicted(evicted);
     }
     now = Room();
@@ -801,6 +806,13 @@ void BlockCache::RetireBatch() {
     retired_.Add(std::move(batch), bytes);
   }
   retired_.Reclaim();
+  const size_t holes = memory_->hole_bytes();
+  const size_t used = Excess(memory_->mapped_bytes(), holes);
+  const size_t allowed = std::max({kMinShardBytes, capacity(), used}) / 4;
+  // The charge changes in steps, because SetRoom locks every shard.
+  const size_t step = std::max(kMinBatchBytes, capacity() / 32);
+  const size_t charge = Excess(holes, allowed) / step * step;
+  if (charged_holes_.exchange(charge) != charge) SetRoom();
 }
 
 uint64_t BlockCache::NewFileKey() {

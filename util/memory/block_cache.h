@@ -32,6 +32,9 @@
 // Slow readers: while a thread stays inside an EpochGuard, for this cache or
 //   anything else, evicted blocks are not freed. If they take an eighth of the
 //   capacity, new blocks are not kept, so that no more need to be evicted.
+// Holes: when block sizes change, a few old blocks can keep many slabs mapped.
+//   So holes in slabs beyond 25% of the capacity count as used. Beyond 50%,
+//   hits give no more rounds, so that old blocks are read again into few slabs.
 // Charge: the bytes of a block and its share of the hash table. A full cache
 //   never makes a read fail: a block that does not fit, or for which there is
 //   no memory, is just not kept.
@@ -45,6 +48,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <new>
 #include <utility>
 #include <vector>
 
@@ -72,11 +76,11 @@ class CachedBlock;
 // a slot holds a reference to the array, so the index may be destroyed first.
 class BlockSlots final : public RefCounted {
  public:
-  // Returns null if there is no memory.
-  static Ref<BlockSlots> Create(size_t count);
-  static void operator delete(void* slots);
+  // Returns null if there is no memory. `memory` may be null.
+  static Ref<BlockSlots> Create(size_t count, BlockMemory* memory = nullptr);
+  static void operator delete(BlockSlots* slots, std::destroying_delete_t);
 
-  size_t charge() const { return kObjectSize + count_ * sizeof(Slot); }
+  size_t charge() const;
   // Prefetch a slot, the block that it points to, or only the first members of
   // that block, into the processor's caches.
   void FetchAhead(size_t slot) const {
@@ -99,13 +103,14 @@ class BlockSlots final : public RefCounted {
   // finds a slot without reading the object. They begin at a cache line.
   static constexpr size_t kObjectSize = 64;
 
-  explicit BlockSlots(size_t count);
+  BlockSlots(size_t count, bool pooled);
   Slot& at(size_t slot) const {
     char* const object = reinterpret_cast<char*>(const_cast<BlockSlots*>(this));
     return reinterpret_cast<Slot*>(object + kObjectSize)[slot];
   }
 
   const size_t count_;
+  const bool pooled_;  // It is in a BlockMemory.
 };
 
 // Base class of everything that a cache holds. It is reference-counted and
@@ -312,9 +317,10 @@ class BlockCache final {
   const Ref<BlockMemory> memory_ = MakeRef<BlockMemory>(capacity());
   std::atomic<bool> has_evicted_{false};  // Relaxed: only a hint.
   size_t shard_count_;                    // A power of two.
-  // SetRoom follows each change of these four, and of the capacity.
+  // SetRoom follows each change of these five, and of the capacity.
   std::atomic<size_t> reserved_{0};
   std::atomic<size_t> lent_{0};
+  std::atomic<size_t> charged_holes_{0};
   std::atomic<size_t> index_bytes_{0};
   std::atomic<size_t> max_index_bytes_{0};
   std::atomic<size_t> sharers_{0};  // Relaxed: only a count.

@@ -47,25 +47,21 @@ constexpr size_t NextCount(size_t objects) {
   return objects + std::max<size_t>(1, objects / 8);
 }
 
-constexpr size_t CountClasses() {
+constexpr size_t kClasses = [] {
   size_t classes = 0;
   for (size_t n = kMinObjects; n <= kMaxObjects; n = NextCount(n)) ++classes;
   return classes;
-}
-
-constexpr size_t kClasses = CountClasses();
+}();
 
 // The object sizes of all classes, in ascending order.
-constexpr std::array<size_t, kClasses> MakeSizes() {
+constexpr std::array<size_t, kClasses> kSizes = [] {
   std::array<size_t, kClasses> sizes{};
   size_t at = kClasses;
   for (size_t n = kMinObjects; n <= kMaxObjects; n = NextCount(n)) {
     sizes[--at] = SizeFor(n);
   }
   return sizes;
-}
-
-constexpr std::array<size_t, kClasses> kSizes = MakeSizes();
+}();
 static_assert(kSizes.back() == BlockMemory::kMaxBytes);
 
 // Requires: bytes <= kMaxBytes.
@@ -140,6 +136,7 @@ struct BlockMemory::Slab {
 struct BlockMemory::Class {
   Mutex mu;
   Slab* first ABSL_GUARDED_BY(mu) = nullptr;  // Filled first.
+  std::atomic<size_t> holes{0};               // Freed objects in these slabs.
 
   void Prepend(Slab* slab) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mu) {
     slab->previous = nullptr;
@@ -154,6 +151,7 @@ struct BlockMemory::Class {
     void* object = slab->free;
     if (object != nullptr) {
       slab->free = slab->free->next;
+      holes.fetch_sub(1, std::memory_order_relaxed);
     } else {
       object = slab->object(kRoom / kSizes[slab->which] - slab->fresh--);
     }
@@ -181,11 +179,17 @@ BlockMemory::~BlockMemory() {
 }
 
 bool BlockMemory::Suits(size_t bytes) {
-  return kActive && bytes >= kSizes.front() && bytes <= kMaxDenseBytes;
+  return kActive && bytes >= kSizes[0] / 4 * 3 && bytes <= kMaxDenseBytes;
 }
 
 size_t BlockMemory::TakenBy(size_t bytes) {
   return kActive && bytes <= kMaxBytes ? kSizes[ClassOf(bytes)] : bytes;
+}
+
+size_t BlockMemory::hole_bytes() const {
+  size_t bytes = 0;
+  for (size_t i = 0; i < kClasses; ++i) bytes += classes_[i].holes * kSizes[i];
+  return bytes;
 }
 
 void BlockMemory::PushEmpty(Slab* slab) {
@@ -445,7 +449,9 @@ void BlockMemory::FreeToSlabs(size_t which, FreeObject* list) {
     // is still in the processor's caches.
     if (slab->full()) of.Prepend(slab);
     object->next = std::exchange(slab->free, object);
+    of.holes.fetch_add(1, std::memory_order_relaxed);
     if (--slab->live != 0) continue;
+    of.holes -= kRoom / kSizes[which] - slab->fresh;
     of.Remove(slab);
     slab->next = std::exchange(emptied, slab);
   }

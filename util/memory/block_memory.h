@@ -95,7 +95,7 @@ class BlockMemory final : public RefCounted {
   void FreeSpares();  // Those of the threads that are not in a call.
 
   // Does an object of `bytes` bytes waste little memory in a slab? False above
-  // kMaxDenseBytes, and below the size of the smallest class.
+  // kMaxDenseBytes, and below 75% of the smallest class.
   static bool Suits(size_t bytes);
   // The bytes that Allocate uses for an object of `bytes` bytes. If the object
   // is too large for a slab, returns `bytes`.
@@ -106,6 +106,8 @@ class BlockMemory final : public RefCounted {
   size_t mapped_bytes() const {
     return slabs_.load(std::memory_order_relaxed) * kSlabBytes;
   }
+  // The bytes of freed objects in slabs that still contain other objects.
+  size_t hole_bytes() const;
 
  private:
   struct FreeObject;

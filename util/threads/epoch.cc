@@ -37,7 +37,7 @@ struct RetireList::Rep {
 
   mutable Mutex mu;
   std::vector<Retired> retired ABSL_GUARDED_BY(mu);  // Sorted by tag.
-  std::atomic<size_t> size{0};  // Sum over `retired`. Relaxed: only a number.
+  std::atomic<size_t> size{0};  // See RetireList::size. Relaxed: only a number.
   // Guarded by the registry's lock.
   Rep* next_orphan = nullptr;
 };
@@ -184,16 +184,12 @@ bool RetireList::Rep::Take(uint64_t limit, std::vector<Retired>* dropped) {
                            [&](const Retired& r) { return r.tag < limit; });
   if (end == retired.end()) {
     dropped->swap(retired);
-    size.store(0, std::memory_order_relaxed);
     return true;
   }
-  if (end == retired.begin()) return false;
   try {
     dropped->assign(std::move_iterator(retired.begin()),
                     std::move_iterator(end));
     retired.erase(retired.begin(), end);
-    for (const Retired& r : *dropped)
-      size.fetch_sub(r.size, std::memory_order_relaxed);
   } catch (const std::bad_alloc&) {
     dropped->clear();  // Nothing was moved. The next call tries again.
   }
@@ -232,6 +228,10 @@ bool RetireList::Reclaim() {
   std::vector<Rep::Retired> dropped;
   const uint64_t limit = registry.Limit();
   const bool empty = rep_->Take(limit, &dropped);
+  for (Rep::Retired& retired : dropped) {
+    retired.object.reset();
+    rep_->size.fetch_sub(retired.size, std::memory_order_relaxed);
+  }
   registry.ReclaimOrphans(limit);
   return empty;
 }

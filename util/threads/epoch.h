@@ -113,7 +113,7 @@ class EpochGuard {
 // Threads: thread-safe. Never waits for a reader.
 // Reclaim and ~RetireList run the destructors of the objects that they drop.
 // They hold no lock of their own meanwhile. Hold no lock of yours when you call
-// them.
+// them. Those destructors must not destroy the list.
 class RetireList {
  public:
   RetireList();
@@ -139,7 +139,8 @@ class RetireList {
   // which destructors run, and may hold locks that these do not need.
   bool ReclaimOwn();
 
-  // The sum of the sizes of its objects, as given to Add. Takes no lock.
+  // The sum of the sizes of the objects that it has not finished dropping, as
+  // given to Add. Takes no lock.
   size_t size() const;
   // The number of threads' slots to which a Reclaim may have to write.
   static size_t slots() {

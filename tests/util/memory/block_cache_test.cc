@@ -2,10 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
+#include <iterator>
 #include <map>
 #include <memory>
+#include <new>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
@@ -301,6 +305,82 @@ TEST(BlockCache, LargeBlocksThatWereThrownOutDoNotAddUp) {
     most = std::max(most, living.load());
   }
   EXPECT_LE(most, kBlocks + 4);
+}
+
+// It calls a function when it is destroyed.
+class WatchedBlock final : public CachedBlock {
+ public:
+  explicit WatchedBlock(std::function<void()> at_end)
+      : at_end_(std::move(at_end)) {}
+  ~WatchedBlock() override { at_end_(); }
+  size_t charge() const override { return size_t{2} << 20; }
+
+ private:
+  std::function<void()> at_end_;
+};
+
+// Otherwise each of many threads could be interrupted with its own blocks.
+TEST(BlockCache, CountsBlocksThatAThreadIsStillFreeing) {
+  BlockCache cache(size_t{8} << 20);
+  bool was_added = true;
+  cache.Insert({1, 0}, MakeRef<WatchedBlock>([&] {
+                 was_added = cache.InsertIfRoom({2, 0}, *Block({2, 0}, 100));
+               }));
+  cache.Erase({1, 0});
+  cache.Reclaim();
+  EXPECT_FALSE(was_added);
+  EXPECT_TRUE(cache.InsertIfRoom({3, 0}, *Block({3, 0}, 100)));
+}
+
+class SlabBlock final : public CachedBlock {
+ public:
+  static Ref<const CachedBlock> Create(BlockMemory& memory, size_t bytes) {
+    return Ref<const CachedBlock>(::new (memory.AllocateOrThrow(bytes))
+                                      SlabBlock(bytes));
+  }
+  static void operator delete(SlabBlock* block, std::destroying_delete_t) {
+    block->~SlabBlock();
+    BlockMemory::Free(block);
+  }
+  size_t charge() const override { return BlockMemory::TakenBy(bytes_); }
+
+ private:
+  explicit SlabBlock(size_t bytes) : bytes_(bytes) {}
+  const size_t bytes_;
+};
+
+// In each phase the cache fills with blocks of another size. A few blocks of
+// every phase stay hot, and at first nearly each slab has one of them.
+TEST(BlockCache, HotBlocksOfEarlierSizesDoNotKeepTheirSlabs) {
+  if (!BlockMemory::Suits(4096)) GTEST_SKIP() << "blocks come from the heap";
+  constexpr size_t kCapacity = size_t{16} << 20;
+  constexpr size_t kSizes[] = {2000, 3000, 4000, 6000, 60000};
+  BlockCache cache(kCapacity);
+  size_t most_mapped = 0;
+  const auto read = [&](uint64_t phase, uint64_t block) {
+    const BlockCache::Key key = {phase + 1, block};
+    if (Lookup(cache, key)) return;
+    cache.Insert(key, SlabBlock::Create(cache.memory(), kSizes[phase]));
+    most_mapped = std::max(most_mapped, cache.memory().mapped_bytes());
+  };
+  const auto blocks_of = [&](uint64_t phase) {
+    return kCapacity / kSizes[phase];
+  };
+  const auto read_hot_blocks = [&](uint64_t phases) {
+    for (uint64_t phase = 0; phase < phases; ++phase) {
+      for (uint64_t i = 0; i < blocks_of(phase); i += 40) read(phase, i);
+    }
+  };
+  for (uint64_t phase = 0; phase < std::size(kSizes); ++phase) {
+    const uint64_t blocks = blocks_of(phase);
+    for (uint64_t i = 0; i < 3 * blocks; ++i) {
+      read(phase, i % blocks);
+      read(phase, i % blocks);
+      if (i % (blocks / 32) == 0) read_hot_blocks(phase);
+    }
+  }
+  EXPECT_LE(most_mapped, kCapacity * 3 / 2);
+  EXPECT_GE(cache.usage(), kCapacity * 2 / 3) << "the cache must recover";
 }
 
 TEST(BlockCache, FreesErasedBlocksWhenOthersAreInserted) {
