@@ -465,7 +465,7 @@ absl::Status BlockFetcher::FinishIndex(const TableReadOptions& options,
   const BlockHandle& handle = load.handle;
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(OpenBlock(handle, {load.to(), load.size}, &content));
-  Ref<IndexBlock> fresh = MakeRef<IndexBlock>(&source_.cache->memory());
+  Ref<IndexBlock> fresh = IndexBlock::Create(&source_.cache->memory());
   if (Flaw flaw = fresh->Parse(content, source_.order, filter, handle.offset)) {
     return Error(handle.offset, flaw);
   }

@@ -155,7 +155,7 @@ absl::StatusOr<Ref<const IndexBlock>> TableLayout::ReadIndex(
   absl::Status status = Read(block, &bytes);
   if (status.ok()) {
     // The index is not searched, so any order will do.
-    Ref<IndexBlock> index = MakeRef<IndexBlock>();
+    Ref<IndexBlock> index = IndexBlock::Create();
     const Flaw flaw = index->Parse({bytes.data(), block.stored_size},
                                    KeyOrder(BytewiseComparator()),
                                    FilterId::kNone, block.offset);

@@ -283,7 +283,7 @@ absl::Status TableReaderImpl::LoadRangeDeletes(Tail* tail) {
   if (rest.empty()) return {.what = "table trimmed beyond its last key"};
   std::string bytes;
   rest.Finish({}, &bytes);
-  top_ = MakeRef<IndexBlock>();
+  top_ = IndexBlock::Create();
   return top_->Parse(bytes, fetcher_.order(), FilterId::kNone,
                      footer_.top.offset);
 }
@@ -292,7 +292,7 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail,
                                         std::string_view first_key) {
   std::string_view content;
   LISSOM_RETURN_IF_ERROR(TailBlock(footer_.top, tail, &content));
-  top_ = MakeRef<IndexBlock>();
+  top_ = IndexBlock::Create();
   LISSOM_RETURN_IF_ERROR(CheckFlaw(
       footer_.top.offset, top_->Parse(content, fetcher_.order(),
                                       FilterId::kNone, footer_.top.offset)));
@@ -310,7 +310,7 @@ absl::Status TableReaderImpl::LoadIndex(Tail* tail,
   if (top_->count() != 1) return absl::OkStatus();
   const BlockHandle handle = top_->handle(0);
   LISSOM_RETURN_IF_ERROR(TailBlock(handle, tail, &content));
-  Ref<IndexBlock> single = MakeRef<IndexBlock>();
+  Ref<IndexBlock> single = IndexBlock::Create();
   LISSOM_RETURN_IF_ERROR(CheckFlaw(
       handle.offset, single->Parse(content, fetcher_.order(),
                                    properties_.filter, handle.offset)));

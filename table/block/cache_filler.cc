@@ -43,7 +43,7 @@ void CacheFiller::AddPartition(const BlockHandle& handle,
                                std::string_view bytes, const KeyOrder& order,
                                FilterId filter) {
   Quietly([&] {
-    const Ref<IndexBlock> partition = MakeRef<IndexBlock>(&cache_->memory());
+    const Ref<IndexBlock> partition = IndexBlock::Create(&cache_->memory());
     if (partition->Parse(bytes, order, filter, handle.offset)) return;
     partitions_.push_back(handle);
     if (cache_->InsertIfRoom(IndexKey(cache_key_, handle), *partition,

@@ -26,6 +26,17 @@ inline bool ReadSmallVarint32(Decoder& in, uint32_t* v) {
 
 }  // namespace
 
+Ref<IndexBlock> IndexBlock::Create(BlockMemory* memory) {
+  BlockAllocator<IndexBlock> allocator(memory);
+  return Ref<IndexBlock>(::new (allocator.allocate(1)) IndexBlock(allocator));
+}
+
+void IndexBlock::operator delete(IndexBlock* block, std::destroying_delete_t) {
+  BlockAllocator<IndexBlock> allocator = block->room_.get_allocator();
+  block->~IndexBlock();
+  allocator.deallocate(block, 1);
+}
+
 Flaw IndexBlock::Parse(std::string_view bytes, const KeyOrder& order,
                        FilterId filter, uint64_t limit) {
   Decoder in(bytes);
@@ -64,7 +75,7 @@ Flaw IndexBlock::Parse(std::string_view bytes, const KeyOrder& order,
     MakeTies(order);
   }
   // If there is no memory for the slots, the index works without them.
-  slots_ = BlockSlots::Create(count_);
+  slots_ = BlockSlots::Create(count_, room_.get_allocator().memory());
   return {};
 }
 
@@ -237,9 +248,11 @@ uint32_t IndexBlock::FindByKeys(uint32_t low, uint32_t high,
 }
 
 size_t IndexBlock::charge() const {
-  const size_t room = room_.capacity() * sizeof(Line);
-  return sizeof(*this) + prefix_.capacity() + ties_.capacity() * sizeof(Tie) +
-         (BlockMemory::Suits(room) ? BlockMemory::TakenBy(room) : room) +
+  const auto taken = [](size_t bytes) {
+    return BlockMemory::Suits(bytes) ? BlockMemory::TakenBy(bytes) : bytes;
+  };
+  return taken(sizeof(*this)) + taken(ties_.capacity() * sizeof(Tie)) +
+         taken(room_.capacity() * sizeof(Line)) + prefix_.capacity() +
          (slots_ ? slots_->charge() : 0);
 }
 

@@ -39,6 +39,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <new>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -59,9 +60,9 @@ class IndexBlock final : public CachedBlock {
   // A flag on disk: the separators have trailers.
   static constexpr uint64_t kHasTrailers = 1;
 
-  // The filter and the arrays are allocated from `memory`, if that is not null.
-  explicit IndexBlock(BlockMemory* memory = nullptr)
-      : room_(BlockAllocator<Line>(memory)) {}
+  // The object and its arrays are allocated from `memory`, if that is not null.
+  static Ref<IndexBlock> Create(BlockMemory* memory = nullptr);
+  static void operator delete(IndexBlock* block, std::destroying_delete_t);
 
   // Reads an index block from `bytes`, which it does not need afterwards.
   // `filter` is the kind of the filter in it; kNone: ignore the filter. The
@@ -177,6 +178,7 @@ class IndexBlock final : public CachedBlock {
   static constexpr uint32_t kMinGroupSize = kBloomLineSize / sizeof(uint64_t);
   static constexpr uint64_t kMaxHead = ~uint64_t{0};
 
+  explicit IndexBlock(BlockAllocator<IndexBlock> in) : room_(in), ties_(in) {}
   void MakeRoom(const Header& header, bool has_heads);
   Flaw ParseEntries(const Header& header, uint64_t limit);
   void MakeHeads(const KeyOrder& order);
@@ -216,7 +218,7 @@ class IndexBlock final : public CachedBlock {
   // kMaxHead: then a search never goes beyond the last group.
   alignas(kBloomLineSize) uint64_t group_ends_[kMaxGroups];
   std::vector<Line, BlockAllocator<Line>> room_;
-  std::vector<Tie> ties_;  // For each separator. Empty: there are no runs.
+  std::vector<Tie, BlockAllocator<Tie>> ties_;  // Empty: there are no runs.
 };
 
 [[gnu::always_inline]] inline IndexBlock::Search IndexBlock::FindGroup(

@@ -252,7 +252,7 @@ TEST(HostileBlocks, AnIndexBlockOfAnyBytesIsHandledInBounds) {
     std::string bytes;
     builder.Finish(filter, &bytes);
     Mutate(random, &bytes);
-    const Ref<IndexBlock> block = MakeRef<IndexBlock>();
+    const Ref<IndexBlock> block = IndexBlock::Create();
     if (block->Parse(bytes, order, FilterId::kBlockedBloom, 1 << 20)) continue;
     // Allocations stay in proportion to the bytes.
     ASSERT_LT(block->charge(), 4096 + bytes.size() * 40);
@@ -332,7 +332,7 @@ TEST(HostileBlocks, ASmallFileCannotAskForGigabytes) {
   builder.Add({"k", 0}, {.offset = 0, .stored_size = 50, .raw_size = 1u << 30});
   std::string bytes;
   builder.Finish({}, &bytes);
-  const Ref<IndexBlock> block = MakeRef<IndexBlock>();
+  const Ref<IndexBlock> block = IndexBlock::Create();
   EXPECT_TRUE(block->Parse(bytes, KeyOrder(BytewiseComparator()),
                            FilterId::kNone, 1 << 20));
 }

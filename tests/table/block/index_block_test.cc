@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "gtest/gtest.h"
+#include "tests/support/allocated_bytes.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -101,7 +102,7 @@ void CheckRoundTrip(Random& random, const KeyOrder& order, bool trailers) {
   builder.Finish(filter, &bytes);
   const auto memory = MakeRef<BlockMemory>();
   const Ref<IndexBlock> block =
-      MakeRef<IndexBlock>(random.OneIn(2) ? memory.get() : nullptr);
+      IndexBlock::Create(random.OneIn(2) ? memory.get() : nullptr);
   const Flaw flaw =
       block->Parse(bytes, order, FilterId::kBlockedBloom, uint64_t{1} << 40);
   ASSERT_FALSE(flaw) << flaw.what;
@@ -149,6 +150,35 @@ TEST(IndexBlock, AnswersWhatWasPutIntoIt) {
   }
 }
 
+// One thread loads a partition and another evicts it. If malloc had a part of
+// it, the arena of each thread would keep room for a whole cache of such parts.
+TEST(IndexBlock, TakesNothingFromTheHeapIfItHasABlockMemory) {
+  if (!BlockMemory::Suits(4096)) GTEST_SKIP() << "blocks come from the heap";
+  IndexBlockBuilder builder;
+  for (uint32_t i = 0; i < 100; ++i) {
+    // Runs of ten separators have the same head, and so get second heads.
+    const std::string key =
+        std::to_string(i / 10) + "/same/head/" + std::to_string(i % 10);
+    builder.Add({key, 0}, {.offset = i * (100 + kBlockTrailerSize),
+                           .stored_size = 100,
+                           .raw_size = 100});
+  }
+  std::string bytes;
+  builder.Finish("", &bytes);
+  const KeyOrder order(BytewiseComparator());
+  const auto memory = MakeRef<BlockMemory>();
+  std::vector<Ref<IndexBlock>> blocks(1000);
+  const size_t before = AllocatedBytes();
+  for (Ref<IndexBlock>& block : blocks) {
+    block = IndexBlock::Create(memory.get());
+    ASSERT_FALSE(block->Parse(bytes, order, FilterId::kNone, 1 << 20));
+    ASSERT_TRUE(block->slots());
+  }
+  EXPECT_LT(AllocatedBytes(), before + 16 * blocks.size());
+  EXPECT_GE(memory->mapped_bytes(),
+            blocks.size() * blocks[0]->charge() * 9 / 10);
+}
+
 TEST(IndexBlock, EstimatesWhereInItsBlockAKeyIs) {
   const auto key_of = [](uint32_t n) {
     return std::string{'k', static_cast<char>(n >> 8), static_cast<char>(n)};
@@ -166,7 +196,7 @@ TEST(IndexBlock, EstimatesWhereInItsBlockAKeyIs) {
   std::string bytes;
   builder.Finish("", &bytes);
   const KeyOrder order(BytewiseComparator());
-  const Ref<IndexBlock> block = MakeRef<IndexBlock>();
+  const Ref<IndexBlock> block = IndexBlock::Create();
   ASSERT_FALSE(block->Parse(bytes, order, FilterId::kNone, 1 << 20));
   EXPECT_EQ(block->mean_block_bytes(), 250u);
   for (uint32_t n = 1; n <= kBlocks * kKeysInBlock; ++n) {
