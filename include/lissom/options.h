@@ -152,8 +152,9 @@ struct DBOptions {
   // you do not set them.
   //
   // With a budget of at least 16 MiB, the process's memory use grows by at most
-  // 1.5 times the budget plus twice the size of the largest entry. A smaller
-  // budget saves little, because code, threads and buffers need about 15 MiB.
+  // 1.5 times the budget plus twice the size of the largest entry. Each further
+  // thread that reads or writes adds at most 256 KiB plus three such entries.
+  // A smaller budget saves little, because code and buffers need about 15 MiB.
   // The bound also holds for large values, and it holds for long keys if the
   // budget is at least 64 times the longest key. It does not include memory
   // that your own calls hold: batches (and the copy of a very large one in the
