@@ -130,6 +130,7 @@ template <typename Call>
 auto OnWritable(DbCore& core, Call call) {
   return OnOpen(core, [&]() -> std::invoke_result_t<Call, DbImpl&> {
     if (core.submitter() == nullptr) return core.ReadOnlyError();
+    if (static_cast<DbImpl&>(core).closing()) return ClosedError();
     return call(static_cast<DbImpl&>(core));
   });
 }

@@ -44,7 +44,7 @@ DbImpl::DbImpl(OpenedDb parts)
            // database is being closed, Close delivers the events at its end.
            .postpone =
                [this](std::function<void()> deliver) {
-                 return closed() ||
+                 return closing() ||
                         QueueScope::CallAfterwards(std::move(deliver));
                },
            .is_held = parts_.holds_events}),
@@ -184,11 +184,14 @@ ReaderDeps DbImpl::ReadsOf(std::shared_ptr<const TableSource> source,
       .snapshots = snapshots_,
       .log = parts_.options.info_log,
       .clock = parts_.options.clock,
-      .delete_obsolete_files = [this] { cleaner_.RequestDeletion(); },
+      .delete_obsolete_files =
+          [this] {
+            if (!closing()) cleaner_.RequestDeletion();
+          },
       .metrics = metrics_,
       .reads_are_slow =
           [this, family](uint64_t memtable_id) {
-            triggers_.OnSlowReads(family, memtable_id);
+            if (!closing()) triggers_.OnSlowReads(family, memtable_id);
           },
       .merge_operator = options.merge_operator,
       .has_compaction_filter = options.compaction_filter_factory != nullptr};
@@ -231,6 +234,7 @@ std::string DbImpl::DatabaseId() {
 }
 
 absl::Status DbImpl::Resume() {
+  if (closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(errors_.Resume());
   tuner_.SaveNow();
   return absl::OkStatus();
@@ -260,7 +264,7 @@ absl::Status DbImpl::VerifyChecksums() {
 
 absl::Status DbImpl::Flush(const FlushOptions& options,
                            const ColumnFamily* handle) {
-  if (closed()) return ClosedError();
+  if (closing()) return ClosedError();
   std::shared_ptr<Family> only;  // Null: all families.
   if (handle != nullptr) {
     LISSOM_ASSIGN_OR_RETURN(only, UseFamily(*handle));
@@ -335,7 +339,7 @@ absl::Status DbImpl::CompactRange(const CompactRangeOptions& options,
 
 absl::Status DbImpl::Freeze(const std::vector<uint32_t>& families,
                             FrozenDbUser use) {
-  if (closed()) return ClosedError();
+  if (closing()) return ClosedError();
   LISSOM_RETURN_IF_ERROR(sealer_.PrepareLog(nullptr));
   backpressure_.AwaitRoomToSeal(nullptr);
   return checkpointer_.Freeze(families, use);
@@ -370,7 +374,7 @@ absl::StatusOr<std::vector<LiveTable>> DbImpl::GetLiveTables(
 }
 
 absl::Status DbImpl::WaitForIdleUntil(absl::Duration deadline) {
-  if (closed()) return ClosedError();
+  if (closing()) return ClosedError();
   triggers_.MeasureRangeDeletes();
   // A requested flush is pending, too. Its task may not have run yet.
   const absl::Status sealed = backpressure_.SealRequested();

@@ -80,6 +80,8 @@ class DbImpl final : public DbCore, private DbOwner {
   }
   // `deadline` is a time of Clock::Monotonic.
   absl::Status WaitForIdleUntil(absl::Duration deadline);
+  // Has Close begun? Reads continue until closed().
+  bool closing() const { return families_.closed(); }
   bool HoldsFiles() const;
   // Does no WAL that the manifest needs have a record?
   bool LogsAreEmpty() const;

@@ -28,24 +28,35 @@ absl::Status Closer::FlushUnlogged() {
 }
 
 absl::Status Closer::Close() {
-  if (BeginClose()) FinishClose();
+  if (BeginClose()) EndWork();
   // Every call of Close does this, and as its last step. The caller may be a
   // listener, which can get the remaining events only after it has returned.
   const absl::Cleanup deliver = [this] { deps_.events.Close(); };
-  MutexLock lock(deps_.mu);
-  const auto has_ended = [this]() LISSOM_DB_LOCKED {
-    return close_status_.has_value();
-  };
-  if (!has_ended()) deps_.state.Await(has_ended);
-  return *close_status_;
+  AwaitPhase(Phase::kDurable);
+  deps_.events.Drain();  // A listener may call Close, and take the next step.
+  ReleaseDirectory();
+  AwaitPhase(Phase::kClosed);
+  return status_;
 }
 
-// True: the caller must finish the close. False: another call does that.
+void Closer::AwaitPhase(Phase phase) {
+  MutexLock lock(deps_.mu);
+  const auto has_begun = [&]() LISSOM_DB_LOCKED { return phase_ >= phase; };
+  if (!has_begun()) deps_.state.Await(has_begun);
+}
+
+void Closer::BeginPhase(Phase phase) {
+  MutexLock lock(deps_.mu);
+  phase_ = phase;
+  deps_.state.SignalAll();
+}
+
+// True: the caller must call EndWork. False: another call does that.
 bool Closer::BeginClose() {
   MutexLock lock(deps_.mu);
   if (deps_.state.closing()) return false;
   deps_.state.BeginClose();
-  deps_.families.CloseReaders();
+  deps_.families.BeginClose();
   deps_.state.set_stopping(true);
   deps_.sealer.log_job().Stop();
   deps_.flushes.job().Stop();
@@ -57,7 +68,7 @@ bool Closer::BeginClose() {
   return true;
 }
 
-void Closer::FinishClose() {
+void Closer::EndWork() {
   deps_.locks.Close();  // Ends the waits for locks of keys.
   {
     MutexLock lock(deps_.mu);
@@ -68,12 +79,21 @@ void Closer::FinishClose() {
   }
   Quietly([this] { deps_.compactions.CompactLittle(); });
   tuner_.Close();
-  // No exception may leave this function: other threads wait for close_status_.
-  absl::Status status = Guarded([this] { return CloseDurably(); });
+  // No exception may leave this function: other threads wait for the phase.
+  status_ = Guarded([this] { return CloseDurably(); });
   // If the files were removed or replaced meanwhile, what was written to them
   // is lost.
-  if (status.ok()) {
-    status = Guarded([this] { return deps_.lock->CheckInPlace(); });
+  if (status_.ok()) {
+    status_ = Guarded([this] { return deps_.lock->CheckInPlace(); });
+  }
+  BeginPhase(Phase::kDurable);
+}
+
+void Closer::ReleaseDirectory() {
+  {
+    MutexLock lock(deps_.mu);
+    if (deps_.families.default_family().reader().closed()) return;
+    deps_.families.CloseReaders();
   }
   // These steps need the lock of the directory, and throw no exception.
   deps_.owner.LogMetrics(/*closing=*/true);
@@ -81,12 +101,10 @@ void Closer::FinishClose() {
   deps_.reserve.Leave(
       deps_.space.WantedReserve(needs_logs_ ? deps_.writes.wal_bytes() : 0));
   LogQuietly(*deps_.options.info_log,
-             status.ok() ? LogLevel::kInfo : LogLevel::kError,
-             "closed: ", status);
+             status_.ok() ? LogLevel::kInfo : LogLevel::kError,
+             "closed: ", status_);
   deps_.lock.reset();
-  MutexLock lock(deps_.mu);
-  close_status_ = status;
-  deps_.state.SignalAll();
+  BeginPhase(Phase::kClosed);
 }
 
 absl::Status Closer::CloseDurably() {

@@ -2,14 +2,14 @@
 // no log are flushed, and the logs and the manifest are closed so that the next
 // open can detect damage. Then the memtables are flushed if the logs are large.
 // All is durable before that, so a failure of this flush is only logged.
+// Callbacks may read, so reads work until the listeners have got the events.
 //
-// Threads: thread-safe. The first call of Close does the work, and the others
-// wait for its result. The database's mutex must not be held.
+// Threads: thread-safe. One call of Close takes each step, and the others wait
+// for it. The database's mutex must not be held.
 #ifndef LISSOM_DB_CONTROL_CLOSER_H_
 #define LISSOM_DB_CONTROL_CLOSER_H_
 
 #include <cstdint>
-#include <optional>
 
 #include "absl/status/status.h"
 #include "db/control/memtable_sealer.h"
@@ -38,8 +38,13 @@ class Closer {
   absl::Status Close();
 
  private:
+  enum class Phase : uint8_t { kWorking, kDurable, kClosed };
+
+  void AwaitPhase(Phase phase);
+  void BeginPhase(Phase phase);
   bool BeginClose();
-  void FinishClose();
+  void EndWork();
+  void ReleaseDirectory();  // Only its first call does anything.
   absl::Status CloseDurably();
   absl::Status CloseLogs();
   absl::Status FlushUnlogged();
@@ -48,12 +53,12 @@ class Closer {
 
   const DbDeps deps_;
   Tuner& tuner_;
-  // Only the call that finishes the close uses these.
+  // EndWork sets these four. They are constant from kDurable on.
+  absl::Status status_;
   bool flushes_ = false;      // ShouldFlush has said so.
   bool needs_logs_ = true;    // The next open will replay them.
   bool has_records_ = false;  // In a log that was closed.
-  // Set when Close has ended.
-  std::optional<absl::Status> close_status_ ABSL_GUARDED_BY(db_mutex);
+  Phase phase_ ABSL_GUARDED_BY(db_mutex) = Phase::kWorking;
 };
 
 }  // namespace lissom

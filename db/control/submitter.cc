@@ -50,7 +50,6 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
       database_(database),
       backpressure_(backpressure),
       triggers_(triggers),
-      reader_(deps.families.default_keyspace().reader()),
       checker_(deps.families) {}
 
 [[gnu::always_inline]] inline absl::Status Submitter::Submit(
@@ -98,7 +97,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
 
 absl::Status Submitter::Write(const WriteOptions& options,
                               const WriteBatch& batch) {
-  if (reader_.closed()) return ClosedError();
+  if (deps_.families.closed()) return ClosedError();
   if (!BatchAccess::IsPlain(batch) || deps_.families.may_expire())
       [[unlikely]] {
     return SubmitAny(options, batch, nullptr);
@@ -210,7 +209,7 @@ absl::Duration Submitter::ExpireAfterOf(uint32_t id) const {
 absl::Status Submitter::PutLarge(const WriteOptions& options,
                                  const ColumnFamily& family,
                                  std::string_view key, std::string_view value) {
-  if (reader_.closed()) return ClosedError();
+  if (deps_.families.closed()) return ClosedError();
   WriteBatch batch;
   // An expiry follows the value, so the value must be copied for it.
   if (value.size() > WriteBatch::kMaxValueBytes ||

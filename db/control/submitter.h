@@ -60,7 +60,8 @@ class Submitter {
   // The rest is for transactions.
   absl::Status Commit(const WriteOptions& options, const WriteBatch& batch,
                       const CommitTerms& terms) {
-    return reader_.closed() ? ClosedError() : SubmitAny(options, batch, &terms);
+    if (deps_.families.closed()) return ClosedError();
+    return SubmitAny(options, batch, &terms);
   }
   // As LockTable::Owner::Lock. It also makes writes honour the locks.
   absl::Status Lock(LockTable::Owner& owner, const LockedKeys& keys,
@@ -97,7 +98,6 @@ class Submitter {
   const uint64_t database_;
   Backpressure& backpressure_;
   FlushTriggers& triggers_;
-  const Reader& reader_;      // Of the default family.
   const WriteRequest blank_;  // Write begins with a copy of it.
   BatchChecker checker_;
   // No write without a Pass is queued any more. Release and acquire in Lock:

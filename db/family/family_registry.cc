@@ -77,7 +77,7 @@ void FamilyRegistry::Apply(Change change) {
     return;
   }
   // Close may have begun meanwhile, and does not know the new family.
-  if (closed()) change.added.back()->reader().Close();
+  if (default_family_.reader().closed()) change.added.back()->reader().Close();
   all_.splice(all_.end(), change.added);
   by_name_.merge(change.added_names);
 }

@@ -53,8 +53,9 @@ class FamilyRegistry {
   // The family with the id 0, which is never dropped. Thread-safe.
   Family& default_family() const { return default_family_; }
   Keyspace& default_keyspace() const { return default_family_.keyspace(); }
-  // Was CloseReaders called, or is this the copy in a forked child?
-  bool closed() const { return default_family_.reader().closed(); }
+  // Was BeginClose called, or is this the copy in a forked child?
+  bool closed() const { return !mark_.open(); }
+  void BeginClose() { mark_.Close(); }  // Reads work until CloseReaders.
 
   // Has any family had expire_after since the database was opened?
   // Thread-safe. Relaxed: it is set before the family is published.
@@ -116,6 +117,7 @@ class FamilyRegistry {
  private:
   DbMutex& mu_;
   Family& default_family_;
+  OpenMark mark_;
   std::atomic<bool> may_expire_{false};
   // The same families three times. The names are those in the families.
   Published<FamilySet> by_id_;

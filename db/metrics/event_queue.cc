@@ -23,7 +23,7 @@ class EventQueue::Core : public std::enable_shared_from_this<Core> {
   // Throws std::bad_alloc.
   void Add(Event event, bool logged);
   void Release();
-  void Close();
+  void Drain(bool closes);
   void Abandon();
   uint64_t queued() const { return queued_; }
 
@@ -158,20 +158,16 @@ void EventQueue::Core::TellOne(const Item& item) const {
   }
 }
 
-void EventQueue::Core::Close() {
+void EventQueue::Core::Drain(bool closes) {
   MutexLock lock(mu_);
-  if (telling_ && teller_ == std::this_thread::get_id()) {
-    closed_ = true;
-    return;
-  }
-  if (!closed_ || telling_ || !queue_.empty()) {
-    closed_ = true;
-    Await(deps_.executor, mu_, cv_, [this] {
-      mu_.AssertHeld();
-      return !telling_;
-    });
-    if (!queue_.empty()) TellQueued();
-  }
+  if (closes) closed_ = true;
+  if (telling_ && teller_ == std::this_thread::get_id()) return;
+  const auto is_idle = [this] {
+    mu_.AssertHeld();
+    return !telling_;
+  };
+  if (telling_) Await(deps_.executor, mu_, cv_, is_idle);
+  if (!queue_.empty()) TellQueued();
 }
 
 void EventQueue::Core::Abandon() {
@@ -207,6 +203,8 @@ uint64_t EventQueue::queued() const { return core_->queued(); }
 
 void EventQueue::Release() { core_->Release(); }
 
-void EventQueue::Close() { core_->Close(); }
+void EventQueue::Drain() { core_->Drain(/*closes=*/false); }
+
+void EventQueue::Close() { core_->Drain(/*closes=*/true); }
 
 }  // namespace lissom

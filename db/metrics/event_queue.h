@@ -73,6 +73,7 @@ class EventQueue {
   // See above. May be called repeatedly, and every call waits. Requires: no
   // lock is held.
   void Close();
+  void Drain();  // As Close, but later events are still accepted.
 
   // Returns the number for a new flush or compaction: 1, 2, 3, ...
   uint64_t NewJob() { return ++last_job_; }

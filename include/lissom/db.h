@@ -199,8 +199,9 @@ class LISSOM_EXPORT DB final {
 
   // Waits for running background work, makes every acknowledged write durable,
   // and releases the lock. Calls in progress in other threads, and all later
-  // calls, return kCancelled. Only Close may be called again, and it then
-  // returns the result of the first call.
+  // calls, return kCancelled, but reads work until the background work has
+  // ended and the listeners have got its events. Only Close may be called
+  // again, and it then returns the result of the first call.
   //
   // Close may first run a few small compactions. Without them, a program that
   // repeatedly opens the database for a short time would leave one more SSTable

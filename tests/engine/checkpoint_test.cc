@@ -737,7 +737,7 @@ TEST_F(CheckpointTest, CloseEndsItAndWaitsUntilItHasCleanedUp) {
   std::thread closer;
   SyncPoints::Set("Checkpoint:BeforeTables", [&] {
     closer = std::thread([&] { closed = db->Close(); });
-    while (db->GetSnapshot() != nullptr) std::this_thread::yield();
+    while (db->SetOptions({}).ok()) std::this_thread::yield();
   });
   const absl::Status status = db->CreateCheckpoint({}, kCopy).status();
   SyncPoints::ClearAll();

@@ -299,7 +299,7 @@ TEST_F(SyncWal, CloseWaitsForIt) {
       EXPECT_OK(db_->Close());
       is_closed = true;
     });
-    while (db_->Get("0").ok()) std::this_thread::yield();
+    while (db_->SetOptions({}).ok()) std::this_thread::yield();
     EXPECT_FALSE(is_closed);
     return absl::OkStatus();
   };

@@ -281,7 +281,7 @@ TEST_F(Steps, CloseKeepsTheWorkAndTheNextOpenContinuesIt) {
   trigger_->action = [&] {
     is_open.wait();
     is_halfway.count_down();
-    while (db_->Get(Key(0)).ok()) std::this_thread::yield();
+    while (db_->SetOptions({}).ok()) std::this_thread::yield();
     // Close holds the mutex until it has stopped the compactions.
     EXPECT_FALSE(db_->WaitForIdle().ok());
   };

@@ -434,7 +434,7 @@ TEST(Ingester, ThreadsThatCloseWaitUntilItsFilesAreRemoved) {
   std::thread closer;
   const Once once("Ingester:Staged", [&] {
     closer = std::thread([&] { world.Must(world.db->Close()); });
-    while (world.db->GetSnapshot() != nullptr) std::this_thread::yield();
+    while (world.db->SetOptions({}).ok()) std::this_thread::yield();
   });
   EXPECT_TRUE(
       absl::IsCancelled(world.Ingest({{world.first, world.File("a=1")}})));
