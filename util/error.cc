@@ -283,7 +283,16 @@ absl::Status LatchedError(const absl::Status& cause) {
 }
 
 absl::Status ClosedError() {
-  return absl::CancelledError("the database was closed");
+  return FailedRead(absl::CancelledError("the database was closed"));
+}
+
+constinit thread_local uint64_t failed_reads_of_thread = 0;
+
+absl::Status FailedRead(absl::Status error) {
+  if (absl::IsUnavailable(error) || absl::IsDeadlineExceeded(error))
+    return error;
+  if (!absl::IsInvalidArgument(error)) ++failed_reads_of_thread;
+  return error;
 }
 
 std::string PlainText(const absl::Status& status) {

@@ -57,6 +57,11 @@ absl::Status LatchedError(const absl::Status& cause);
 // kCancelled: the database was closed.
 absl::Status ClosedError();
 
+// Tells a compaction whether a read of its filter has failed.
+extern constinit thread_local uint64_t failed_reads_of_thread;
+// Counts and returns `error`. What the read's options explain does not count.
+absl::Status FailedRead(absl::Status error);
+
 // Code and message without the detail, for people to read.
 std::string PlainText(const absl::Status& status);
 

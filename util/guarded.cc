@@ -33,10 +33,10 @@ absl::Status Describe() {
 
 absl::Status StatusOfException() noexcept {
   try {
-    return Describe();
+    return FailedRead(Describe());
   } catch (...) {
     // A status without a message needs no memory.
-    return absl::Status(absl::StatusCode::kResourceExhausted, "");
+    return FailedRead(absl::Status(absl::StatusCode::kResourceExhausted, ""));
   }
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/metrics/properties.h"
 #include "lissom/status.h"
+#include "util/error.h"
 #include "util/strings.h"
 
 namespace lissom {
@@ -25,10 +26,10 @@ PropertySource SourceOfProperties(const DbCore::Measured& measured,
 }
 
 absl::Status WasDroppedError(const Family& family) {
-  return WithDetail(
+  return FailedRead(WithDetail(
       absl::FailedPreconditionError(absl::StrCat(
           "the column family ", Escape(family.name), " was dropped")),
-      {.kind = ErrorKind::kDroppedFamily, .family = family.name});
+      {.kind = ErrorKind::kDroppedFamily, .family = family.name}));
 }
 
 std::unique_ptr<Iterator> NewIteratorOf(

@@ -339,7 +339,8 @@ class DbIterator final : public Iterator {
   // So the iterator returns EndError() instead.
   void Fail(absl::Status status) {
     valid_ = false;
-    status_ = core_->mark.open() ? std::move(status) : core_->EndError();
+    status_ =
+        FailedRead(core_->mark.open() ? std::move(status) : core_->EndError());
     error_read_ = false;
   }
 

@@ -52,6 +52,7 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
   } else if (absl::IsNotFound(status)) {
     metrics.Add(Counter::kKeysNotFound);
   } else {
+    FailedRead(status).IgnoreError();  // The caller returns it.
     return false;
   }
   if (result.found_in >= 0) {
@@ -73,9 +74,9 @@ void HandOut(const LookupResult& result, PinnedValue* value) {
 }  // namespace
 
 absl::Status DroppedFamilyError() {
-  return WithDetail(
-      absl::FailedPreconditionError("the column family was dropped"),
-      {.kind = ErrorKind::kDroppedFamily});
+  return FailedRead(
+      WithDetail(absl::FailedPreconditionError("the column family was dropped"),
+                 {.kind = ErrorKind::kDroppedFamily}));
 }
 
 Reader::Reader(ReaderDeps deps)
