@@ -19,7 +19,9 @@
 #include "db/output/value_survey.h"
 #include "lissom/compaction_filter.h"
 #include "util/binding_filter.h"
+#include "util/error.h"
 #include "util/excess.h"
+#include "util/quiet_log.h"
 #include "util/status_macros.h"
 #include "util/threads/thread_pool.h"
 
@@ -187,11 +189,13 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   return options;
 }
 
-// Keeps the values from the user's filter that MayHaveCopy.
-class CopyGuard final : public CompactionFilter {
+// Keeps the values from the user's filter that MayHaveCopy, and all values once
+// a read of the filter has failed: it may take that for an absent key, and may
+// remember it. A failed compaction would stop all writes if the cause lasts.
+class FilterGuard final : public CompactionFilter {
  public:
-  CopyGuard(const CompactionPlan& plan, const InternalIterator& entries,
-            CompactionFilter* filter)
+  FilterGuard(const CompactionPlan& plan, const InternalIterator& entries,
+              CompactionFilter* filter)
       : plan_(plan), entries_(entries), filter_(filter) {}
 
   // The input is at the entry of this value, unless the value was folded from
@@ -202,8 +206,13 @@ class CopyGuard final : public CompactionFilter {
         plan_.version->order().IsSameKey(entries_.key().user_key, key) &&
         MayHaveCopy(plan_, entries_.key()))
       return Decision::kKeep;
-    return filter_->Filter(key, value, new_value);
+    const uint64_t before = failed_reads_of_thread;
+    const Decision decision = filter_->Filter(key, value, new_value);
+    if (failed_reads_of_thread != before) has_failed = true;
+    return has_failed ? Decision::kKeep : decision;
   }
+
+  bool has_failed = false;  // A read of the filter or of its factory.
 
  private:
   const CompactionPlan& plan_;
@@ -270,11 +279,13 @@ class Merge {
     const bool copies = CopiesValues(plan_, options_);
     const std::unique_ptr<InternalIterator> entries =
         NewInputIterator(plan_, copies);
+    const uint64_t failed_reads = failed_reads_of_thread;
     const std::unique_ptr<CompactionFilter> user_filter =
         NewUserFilter(*entries);
     const auto& factory = input_.options.compaction_filter_factory;
     const bool filters_all = factory != nullptr && factory->IgnoresSnapshots();
-    CopyGuard guard(plan_, *entries, user_filter.get());
+    FilterGuard guard(plan_, *entries, user_filter.get());
+    guard.has_failed = failed_reads_of_thread != failed_reads;
     state.read.resize(plan_.runs().size());
     PartInput part = {
         .entries = *entries,
@@ -322,6 +333,10 @@ class Merge {
     options.step_notes = [this](const EndLimit& end) { return NotesFor(end); };
     state.output = std::make_unique<TableOutput>(deps_, std::move(options));
     LISSOM_RETURN_IF_ERROR(FeedPart(part, filter, *state.output, state.result));
+    if (guard.has_failed && input_.log != nullptr) {
+      LogQuietly(*input_.log, LogLevel::kWarning,
+                 "a compaction filter was ignored after an error of its read");
+    }
     return is_last || state.result.early_end.has_value() ? absl::OkStatus()
                                                          : state.FinishTables();
   }

@@ -47,6 +47,7 @@ struct CompactionInput {
   // OutputDeps must be thread-safe.
   int max_parts = 1;
   Executor* executor = nullptr;
+  Logger* log = nullptr;  // May be null.
 
   // From ExpiringJob and SnapshotList::Newest. See ValueRules.
   ExpiryTime expired_by = 0;

@@ -339,6 +339,7 @@ class CompactionManager::Run {
                                   .cancelled = cancelled,
                                   .max_parts = is_minimal ? 1 : max_parts_,
                                   .executor = deps_.options.executor.get(),
+                                  .log = deps_.options.info_log.get(),
                                   .expired_by = expiring.time(),
                                   .expired_earlier = expiring.earlier(),
                                   .newest_snapshot = newest,
