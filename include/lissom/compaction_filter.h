@@ -27,7 +27,9 @@
 // If a filter or its factory throws an exception, that compaction fails without
 // changing anything, and is retried later. Filters and factories run on
 // background threads. They may read from the database, but must not write to
-// it, wait for its background work, or close it.
+// it, wait for its background work, or close it. These reads also work during
+// Close. If one fails, for example because its column family was dropped, that
+// filter's current and later decisions are ignored, and the values are kept.
 //
 // New snapshots and transactions wait for the sync that makes a filter's
 // changes durable. They also wait up to 20 ms longer while the compaction waits
