@@ -1,11 +1,28 @@
 // Wraps a program's callbacks in handles of the C API. No exception leaves
-// them: a merge that throws fails, a filter keeps the value, a key has no
-// prefix, a line of the log is lost, and a comparator stops the database.
+// them: the merge, the compaction or the iterator fails, a line of the log is
+// lost, and a comparator stops the database.
 #pragma once
 
 #include <rocksdb/lissom/callbacks.h>
 
 namespace ROCKSDB_NAMESPACE::lissom_c {
+
+// As Guarded, for callbacks whose result cannot say that they have failed.
+template <typename Result, typename Callback>
+Result Reported([[maybe_unused]] Result failed, Callback callback) noexcept {
+#ifdef __cpp_exceptions
+  try {
+    return callback();
+  } catch (const std::exception& exception) {
+    rocksdb_cpp_fail_callback(exception.what());
+  } catch (...) {
+    rocksdb_cpp_fail_callback("an exception that is not a std::exception");
+  }
+  return failed;
+#else
+  return callback();
+#endif
+}
 
 // The base of the state of a handle. The handle deletes it.
 template <typename Self>
@@ -118,7 +135,7 @@ struct FilterState : State<FilterState> {
     using Decision = CompactionFilter::Decision;
     FilterState& self = Of(state);
     self.new_value.clear();
-    const Decision decision = Guarded(Decision::kKeep, [&] {
+    const Decision decision = Reported(Decision::kKeep, [&] {
       std::string unused;
       return self.filter->FilterV2(level, {key, key_size},
                                    CompactionFilter::kValue, {value, size},
@@ -152,7 +169,7 @@ struct FactoryState : State<FactoryState> {
   }
   static rocksdb_compactionfilter_t* Create(
       void* state, rocksdb_compactionfiltercontext_t* context) {
-    return Guarded<rocksdb_compactionfilter_t*>(nullptr, [&] {
+    return Reported<rocksdb_compactionfilter_t*>(nullptr, [&] {
       return Of(state).NewFilter(
           {rocksdb_compactionfiltercontext_is_full_compaction(context) != 0,
            rocksdb_compactionfiltercontext_is_manual_compaction(context) != 0});
@@ -166,14 +183,14 @@ struct FactoryState : State<FactoryState> {
 struct PrefixState : State<PrefixState> {
   static char* Transform(void* state, const char* key, size_t size,
                          size_t* prefix_size) {
-    const Slice prefix = Guarded(Slice(key, 0), [&] {
+    const Slice prefix = Reported(Slice(key, 0), [&] {
       return Of(state).extractor->Transform({key, size});
     });
     *prefix_size = prefix.size();
     return const_cast<char*>(prefix.data());
   }
   static unsigned char InDomain(void* state, const char* key, size_t size) {
-    return Guarded(false, [&] {
+    return Reported(false, [&] {
       return Of(state).extractor->InDomain({key, size});
     });
   }

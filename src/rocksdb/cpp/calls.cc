@@ -13,6 +13,7 @@
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/files/feed.h"
 #include "src/rocksdb/open/database.h"
+#include "src/rocksdb/open/open.h"
 #include "src/rocksdb/open/upkeep.h"
 #include "src/rocksdb/options/option_words.h"
 #include "src/rocksdb/options/options_text.h"
@@ -214,6 +215,27 @@ void rocksdb_cpp_optimize_for_small_db(rocksdb_options_t* options) try {
   options->mark.SetToException();
 }
 
+void rocksdb_cpp_fail_callback(const char* message) {
+  binding::FailCallback(message);
+}
+
+rocksdb_t* rocksdb_cpp_open_ttl_reader(
+    const rocksdb_options_t* options, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles, char** error) {
+  return binding::Reporting(error, [&] {
+    // A reader never compacts, so the lengths of the TTLs do not matter.
+    binding::OpenRequest request = {.options = options,
+                                    .path = path,
+                                    .handles = handles,
+                                    .is_ttl_db = true};
+    for (int i = 0; i < count; ++i) {
+      request.families.push_back({names[i], family_options[i]});
+    }
+    return binding::OpenReader(std::move(request), /*needs_empty_log=*/false);
+  });
+}
+
 rocksdb_wal_iterator_t* rocksdb_cpp_get_updates_since(rocksdb_t* db,
                                                       uint64_t sequence,
                                                       char** error) {
@@ -241,9 +263,15 @@ void rocksdb_cpp_compact_range(rocksdb_t* db,
                                rocksdb_slice_t end,
                                const unsigned char* canceled, char** error) {
   binding::Reporting(error, [&] {
-    binding::Check(binding::CompactRange(db, family, rewrites_last_level,
-                                         {begin.data, begin.size},
-                                         {end.data, end.size}, canceled));
+    const absl::Status status = binding::CompactRange(
+        db, family, rewrites_last_level, {begin.data, begin.size},
+        {end.data, end.size}, canceled);
+    // Check would blame the merge operator, which never fails a compaction.
+    if (binding::HasKind(status, lissom::ErrorKind::kCallback)) {
+      throw binding::Error("Operation aborted: " +
+                           std::string(status.message()));
+    }
+    binding::Check(status);
   });
 }
 

@@ -36,6 +36,16 @@ void rocksdb_cpp_set_comparator(rocksdb_options_t* options, void* state,
                                 const char* name, char** error);
 void rocksdb_cpp_optimize_for_small_db(rocksdb_options_t*);
 
+// A compaction filter, its factory or a prefix extractor calls this before it
+// returns. The compaction or the iterator then fails with `message`.
+void rocksdb_cpp_fail_callback(const char* message);
+
+// As rocksdb_open_for_read_only_column_families, for a database with a TTL.
+rocksdb_t* rocksdb_cpp_open_ttl_reader(
+    const rocksdb_options_t* options, const char* path, int count,
+    const char* const* names, const rocksdb_options_t* const* family_options,
+    rocksdb_column_family_handle_t** handles, char** error);
+
 // Passes the value of the key to `take`, which returns false if it has no
 // memory. The result is false if there is no value, and after an error.
 bool rocksdb_cpp_get(rocksdb_t* db, const rocksdb_readoptions_t* options,

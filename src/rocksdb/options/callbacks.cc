@@ -1,5 +1,6 @@
 #include "src/rocksdb/options/callbacks.h"
 
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <utility>
@@ -16,6 +17,17 @@ namespace {
 // Callbacks take a null pointer to mean that there is no value.
 const char* NotNull(std::string_view bytes) {
   return bytes.data() == nullptr ? "" : bytes.data();
+}
+
+// What FailCallback has got. It needs no allocation, and no destructor.
+constinit thread_local std::optional<std::array<char, 200>> callback_failure;
+
+// Call this after each callback that may use FailCallback.
+void CheckCallback(const char* before_message = "") {
+  if (!callback_failure.has_value()) return;
+  const auto message = *callback_failure;
+  callback_failure.reset();
+  throw Error(before_message + std::string(message.data()));
 }
 
 class CallbackComparator final : public BindingComparator {
@@ -65,11 +77,11 @@ class CallbackFilter final : public CompactionFilter {
     char* changed = nullptr;  // It stays the callback's.
     size_t size = 0;
     unsigned char is_changed = 0;
-    if (filter_.filter(filter_.state, level_, NotNull(key), key.size(),
-                       NotNull(value), value.size(), &changed, &size,
-                       &is_changed) != 0) {
-      return Decision::kRemove;
-    }
+    const unsigned char removes = filter_.filter(
+        filter_.state, level_, NotNull(key), key.size(), NotNull(value),
+        value.size(), &changed, &size, &is_changed);
+    CheckCallback();
+    if (removes != 0) return Decision::kRemove;
     if (is_changed == 0) return Decision::kKeep;
     *new_value = std::string_view(changed, size);
     return Decision::kChangeValue;
@@ -172,6 +184,11 @@ std::shared_ptr<const Comparator> NewComparator(
 
 std::shared_ptr<CompactionFilterFactory> NewFilterFactory(Filter filter) {
   return std::make_shared<SingleFilterFactory>(std::move(filter));
+}
+
+void FailCallback(const char* message) noexcept {
+  auto& text = callback_failure.emplace();
+  std::snprintf(text.data(), text.size(), "%s", message);
 }
 
 std::shared_ptr<Logger> NewLogger(LogTarget target) {
@@ -300,6 +317,7 @@ rocksdb_compactionfilterfactory_t::Create(
       context.manual, lissom::BindingFilterContext::Of(context).is_full};
   std::unique_ptr<rocksdb_compactionfilter_t> made(
       create(state.get(), &handle));
+  lissom::rocksdb_c::CheckCallback();
   if (made == nullptr) return nullptr;
   const lissom::rocksdb_c::Filter filter = made->filter;
   return std::make_unique<lissom::rocksdb_c::CallbackFilter>(
@@ -335,10 +353,13 @@ std::optional<std::string_view> rocksdb_slicetransform_t::PrefixOf(
     return key.substr(0, length.value_or(key.size()));
   }
   const char* const bytes = lissom::rocksdb_c::NotNull(key);
-  if (in_domain != nullptr && in_domain(state.get(), bytes, key.size()) == 0) {
-    return std::nullopt;
+  std::optional<std::string_view> prefix;
+  if (in_domain == nullptr || in_domain(state.get(), bytes, key.size()) != 0) {
+    size_t size = 0;
+    const char* const begin = transform(state.get(), bytes, key.size(), &size);
+    prefix.emplace(begin, size);
   }
-  size_t size = 0;
-  const char* const prefix = transform(state.get(), bytes, key.size(), &size);
-  return std::string_view(prefix, size);
+  lissom::rocksdb_c::CheckCallback(
+      "Operation aborted: the prefix extractor threw: ");
+  return prefix;
 }

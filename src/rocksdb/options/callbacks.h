@@ -102,6 +102,10 @@ inline constexpr char kFilterWithSnapshots[] =
 
 std::shared_ptr<CompactionFilterFactory> NewFilterFactory(Filter filter);
 
+// Says that the compaction filter, filter factory or prefix extractor that runs
+// on this thread has failed. When it returns, its caller throws `message`.
+void FailCallback(const char* message) noexcept;
+
 // Where messages go, from a level on: 0 is debug, 1 info, 2 warning, 3 error.
 struct LogTarget {
   int level = 0;

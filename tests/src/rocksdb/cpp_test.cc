@@ -65,7 +65,7 @@ struct Throwing final : rocksdb::AssociativeMergeOperator,
   mutable std::atomic<int> filtered = 0;
 };
 
-TEST_F(CppApi, AMergeThatThrowsFailsAndAFilterThatThrowsKeepsTheValue) {
+TEST_F(CppApi, AMergeOrACompactionFailsIfItsCallbackThrows) {
   const auto throwing = std::make_shared<Throwing>();
   options_.merge_operator = throwing;
   options_.compaction_filter = throwing.get();
@@ -75,7 +75,8 @@ TEST_F(CppApi, AMergeThatThrowsFailsAndAFilterThatThrowsKeepsTheValue) {
   rocksdb::CompactRangeOptions forced;
   forced.bottommost_level_compaction =
       rocksdb::BottommostLevelCompaction::kForce;
-  ASSERT_THAT(db_->CompactRange(forced, nullptr, nullptr), IsOk());
+  EXPECT_EQ(db_->CompactRange(forced, nullptr, nullptr).ToString(),
+            "Operation aborted: a callback threw: filter");
   EXPECT_GT(throwing->filtered, 0);
   EXPECT_EQ(Get("a"), "1");
   ASSERT_THAT(db_->Merge({}, "a", "2"), IsOk());
