@@ -280,6 +280,10 @@ bool rocksdb_cpp_sum_property(rocksdb_t* db, const char* name, uint64_t* sum) {
       nullptr, [&] { return binding::SumProperty(*db, name, *sum); });
 }
 
+bool rocksdb_cpp_is_dropped(const rocksdb_column_family_handle_t* family) {
+  return family->is_dropped;
+}
+
 void rocksdb_cpp_close(rocksdb_t* db, char** error) {
   binding::Reporting(error, [&] {
     db->SettleSavedOptions();

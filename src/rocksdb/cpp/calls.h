@@ -65,6 +65,8 @@ bool rocksdb_cpp_sum_property(rocksdb_t* db, const char* name, uint64_t* sum);
 rocksdb_wal_iterator_t* rocksdb_cpp_get_updates_since(rocksdb_t* db,
                                                       uint64_t sequence,
                                                       char** error);
+// Was the family dropped through this handle?
+bool rocksdb_cpp_is_dropped(const rocksdb_column_family_handle_t* family);
 // Closes the files. The handle must still be passed to rocksdb_close.
 void rocksdb_cpp_close(rocksdb_t* db, char** error);
 

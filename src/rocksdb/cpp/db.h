@@ -127,7 +127,12 @@ class DB {
     if (family == DefaultColumnFamily()) {
       return Status::InvalidArgument("the database owns its default handle");
     }
-    delete family;
+    std::unique_ptr<Family> owner(family);
+    // A compaction filter may use the handle until the database is closed.
+    if (family != nullptr && !rocksdb_cpp_is_dropped(lissom_c::In(family))) {
+      const std::lock_guard<std::mutex> lock(mutex_);
+      destroyed_families_.push_back(std::move(owner));
+    }
     return Status::OK();
   }
   Family* DefaultColumnFamily() const { return default_family_.get(); }
@@ -509,10 +514,12 @@ class DB {
   std::string path_;
   DBOptions options_;  // They keep the logger alive.
   std::unique_ptr<Family> default_family_;
+  std::vector<std::unique_ptr<Family>> destroyed_families_;
   lissom_c::ReadHandles read_handles_;
   lissom_c::WriteHandles write_handles_;
   std::atomic<size_t> snapshots_{0};
-  mutable std::mutex mutex_;  // It guards the options in the family handles.
+  // It guards destroyed_families_, and the options in the family handles.
+  mutable std::mutex mutex_;
 };
 
 // Releases its snapshot when it is destroyed.

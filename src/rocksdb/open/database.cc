@@ -1,5 +1,6 @@
 #include "src/rocksdb/open/database.h"
 
+#include <tuple>
 #include <utility>
 
 #include "db/bindings.h"
@@ -8,14 +9,16 @@
 #include "src/rocksdb/written.h"
 
 rocksdb_t::~rocksdb_t() {
+  saved_options.reset();  // While the directory is locked.
+  // Callbacks may read through this handle until the engine is closed.
+  if (db != nullptr) db->Close().IgnoreError();  // LOG has the error.
   order_watcher.reset();
   if (statistics != nullptr) statistics->Remove(*db);
   if (file_manager != nullptr) file_manager->Remove(*db);
   memory.reset();
-  saved_options.reset();  // While the directory is locked.
-  // The last events use `db`, which is null during its reset.
-  if (events != nullptr && db != nullptr) db->Close().IgnoreError();
-  db.reset();  // Now, because background work may still use callbacks.
+  // Unlike reset, this leaves `db` set for a logger that the destructor calls.
+  delete db.get();
+  std::ignore = db.release();
   if (events != nullptr) events->End();
 }
 
@@ -58,6 +61,20 @@ std::vector<std::shared_ptr<const Family>> FamilyList::All() const {
 bool FamilyList::HasTimestamps(uint32_t id) const {
   MutexLock lock(mu_);
   return with_timestamps_.contains(id);
+}
+
+void DestroyedHandles::Add(Handle handle) {
+  const bool is_default = handle->family->handle.id() == 0;
+  MutexLock lock(mu_);
+  (is_default ? of_default_ : of_others_).push_back(std::move(handle));
+}
+
+DestroyedHandles::Handle DestroyedHandles::TakeDefault() {
+  MutexLock lock(mu_);
+  if (of_default_.empty()) return nullptr;
+  Handle handle = std::move(of_default_.back());
+  of_default_.pop_back();
+  return handle;
 }
 
 void ManualCompactions::Disable() {
@@ -119,6 +136,7 @@ std::shared_ptr<const Family> AddFamily(rocksdb_t& handle, Family family) {
   if (family.options.order.has_timestamps) {
     family.history = History::Open(handle, family);
   }
+  family.destroyed_handles = handle.destroyed_handles;
   return handle.families.Add(std::move(family));
 }
 
@@ -172,6 +190,7 @@ rocksdb_column_family_handle_t** CreateColumnFamilies(
 void DropColumnFamily(rocksdb_t* handle,
                       rocksdb_column_family_handle_t* family) {
   Check(handle->db->DropColumnFamily(handle->HandleOf(family)));
+  family->is_dropped = true;
   handle->memory->RemoveFamily(std::string(handle->HandleOf(family).name()));
   handle->families.Remove(handle->HandleOf(family).id());
   handle->saved_options->RemoveFamily(handle->HandleOf(family).name());
@@ -179,7 +198,18 @@ void DropColumnFamily(rocksdb_t* handle,
 
 rocksdb_column_family_handle_t* GetDefaultColumnFamilyHandle(
     rocksdb_t* handle) {
+  if (auto reused = handle->destroyed_handles->TakeDefault()) {
+    return reused.release();
+  }
   return new rocksdb_column_family_handle_t{handle->default_family};
+}
+
+void ColumnFamilyHandleDestroy(rocksdb_column_family_handle_t* handle) {
+  DestroyedHandles::Handle owner(handle);
+  if (handle == nullptr || handle->is_dropped) return;
+  if (const auto destroyed = handle->family->destroyed_handles.lock()) {
+    destroyed->Add(std::move(owner));
+  }
 }
 
 uint32_t ColumnFamilyHandleGetId(rocksdb_column_family_handle_t* handle) {

@@ -1,7 +1,8 @@
 // The handles of an open database and of its column families. The handle of a
 // database with transactions is also that of its base database.
 //
-// Threads: thread-safe. Nothing may use a database while it is closed.
+// Threads: thread-safe. Only its callbacks may use a database while it is being
+// closed.
 #ifndef LISSOM_SRC_ROCKSDB_OPEN_DATABASE_H_
 #define LISSOM_SRC_ROCKSDB_OPEN_DATABASE_H_
 
@@ -29,11 +30,30 @@
 
 namespace lissom::rocksdb_c {
 
+// Programs destroy their column family handles before they close the database,
+// while a compaction filter may still read through them. So the handles are
+// kept here until the close, unless their family was dropped.
+class DestroyedHandles {
+ public:
+  using Handle = std::unique_ptr<rocksdb_column_family_handle_t>;
+
+  void Add(Handle handle);
+  // Returns a handle of the default family for reuse, or null. Only that family
+  // can have any number of handles.
+  Handle TakeDefault();
+
+ private:
+  Mutex mu_;
+  std::vector<Handle> of_default_ ABSL_GUARDED_BY(mu_);
+  std::vector<Handle> of_others_ ABSL_GUARDED_BY(mu_);
+};
+
 struct Family {
   ColumnFamily handle;
   std::shared_ptr<const Comparator> comparator;
   rocksdb_options_t options;                   // As it was opened or created.
   std::shared_ptr<History> history = nullptr;  // Null without timestamps.
+  std::weak_ptr<DestroyedHandles> destroyed_handles = {};  // Of its database.
 };
 
 // The column families that a program has opened or created, and not dropped.
@@ -83,6 +103,7 @@ struct TransactionRegistry {
 
 struct rocksdb_column_family_handle_t {
   std::shared_ptr<const lissom::rocksdb_c::Family> family;
+  bool is_dropped = false;  // Through this handle.
 };
 
 struct rocksdb_t {
@@ -138,6 +159,8 @@ struct rocksdb_t {
   std::shared_ptr<lissom::FileSystem> files;
   std::shared_ptr<const lissom::rocksdb_c::Family> default_family;
   lissom::rocksdb_c::FamilyList families;
+  const std::shared_ptr<lissom::rocksdb_c::DestroyedHandles> destroyed_handles =
+      std::make_shared<lissom::rocksdb_c::DestroyedHandles>();
   const std::shared_ptr<lissom::rocksdb_c::Refusal> refusal =
       std::make_shared<lissom::rocksdb_c::Refusal>();
   // It is set if the database runs more jobs than the program expects. Single

@@ -5,7 +5,9 @@
 #include <rocksdb/utilities/db_ttl.h>
 #include <rocksdb/utilities/options_util.h>
 
+#include <array>
 #include <atomic>
+#include <cstdio>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -14,6 +16,7 @@
 
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
+#include "tests/support/latch.h"
 
 namespace lissom::rocksdb_cpp_test {
 namespace {
@@ -81,6 +84,118 @@ TEST_F(CppApi, AMergeOrACompactionFailsIfItsCallbackThrows) {
   EXPECT_EQ(Get("a"), "1");
   ASSERT_THAT(db_->Merge({}, "a", "2"), IsOk());
   EXPECT_THAT(Get("a"), testing::StartsWith("Corruption: "));
+}
+
+TEST_F(CppApi, AFilterFactoryThatThrowsFailsTheCompactionAndIsLogged) {
+  struct Factory final : rocksdb::CompactionFilterFactory, rocksdb::Logger {
+    const char* Name() const override { return "Factory"; }
+    std::unique_ptr<rocksdb::CompactionFilter> CreateCompactionFilter(
+        const rocksdb::CompactionFilter::Context&) override {
+      throw std::runtime_error("no filter today");
+    }
+    using Logger::Logv;
+    void Logv(const char* format, va_list arguments) override {
+      std::array<char, 1000> line{};
+      std::vsnprintf(line.data(), line.size(), format, arguments);
+      if (std::string(line.data()).contains("no filter today")) ++logged;
+    }
+    std::atomic<int> logged = 0;
+  };
+  const auto factory = std::make_shared<Factory>();
+  options_.compaction_filter_factory = factory;
+  options_.info_log = factory;
+  ASSERT_THAT(Open(), IsOk());
+  ASSERT_THAT(db_->Put({}, "a", "1"), IsOk());
+  EXPECT_TRUE(db_->CompactRange({}, nullptr, nullptr).IsAborted());
+  EXPECT_EQ(Get("a"), "1");
+  db_.reset();
+  EXPECT_GT(factory->logged, 0);
+}
+
+TEST_F(CppApi, APrefixExtractorThatThrowsFailsTheIterator) {
+  struct Picky final : rocksdb::SliceTransform {
+    const char* Name() const override { return "Picky"; }
+    Slice Transform(const Slice& key) const override {
+      if (key == "a2") throw std::runtime_error("transform");
+      return {key.data(), 1};
+    }
+    bool InDomain(const Slice& key) const override {
+      if (key == "b") throw std::runtime_error("domain");
+      return true;
+    }
+  };
+  options_.prefix_extractor = std::make_shared<Picky>();
+  ASSERT_THAT(Open(), IsOk());
+  for (const char* key : {"a1", "a2", "b1", "c1"}) {
+    ASSERT_THAT(db_->Put({}, key, ""), IsOk());
+  }
+  const auto scan = [this](const Slice& from) {
+    rocksdb::ReadOptions read;
+    read.prefix_same_as_start = true;
+    const std::unique_ptr<rocksdb::Iterator> it(db_->NewIterator(read));
+    std::string keys;
+    for (it->Seek(from); it->Valid(); it->Next()) keys += it->key().ToString();
+    return keys + " " + it->status().ToString();
+  };
+  const std::string threw = " Operation aborted: the prefix extractor threw: ";
+  EXPECT_EQ(scan("a"), "a1" + threw + "transform");
+  EXPECT_EQ(scan("b"), threw + "domain");
+  EXPECT_EQ(scan("c"), "c1 OK");
+}
+
+// Its first call waits until the database rejects writes, and each call reads.
+struct ReadsAtClose final : rocksdb::CompactionFilter {
+  const char* Name() const override { return "ReadsAtClose"; }
+  bool Filter(int, const Slice&, const Slice&, std::string*,
+              bool*) const override {
+    if (calls++ == 0) {
+      has_begun.count_down();
+      while (db->SyncWAL().ok()) std::this_thread::yield();
+    }
+    std::string value;
+    const bool is_found = db->Get({}, family, "meta", &value).ok();
+    if (!is_found) ++failures;
+    return !is_found;
+  }
+
+  rocksdb::DB* db = nullptr;
+  rocksdb::ColumnFamilyHandle* family = nullptr;
+  mutable Latch has_begun{1};
+  mutable std::atomic<int> calls = 0;
+  mutable std::atomic<int> failures = 0;
+};
+
+TEST_F(CppApi, AFilterReadsThroughADestroyedHandleDuringTheClose) {
+  // A comparator of the program adds a step to the close.
+  static const struct Plain final : rocksdb::Comparator {
+    const char* Name() const override { return "Plain"; }
+    int Compare(const Slice& a, const Slice& b) const override {
+      return a.compare(b);
+    }
+  } kPlain;
+  options_.comparator = &kPlain;
+  options_.level0_file_num_compaction_trigger = 2;
+  for (const bool calls_close : {false, true}) {
+    ReadsAtClose filter;
+    options_.compaction_filter = &filter;
+    ASSERT_THAT(Open(), IsOk());
+    filter.db = db_.get();
+    ASSERT_THAT(db_->CreateColumnFamily({}, "meta", &filter.family), IsOk());
+    ASSERT_THAT(db_->Put({}, filter.family, "meta", "1"), IsOk());
+    for (int table = 0; table < 2; ++table) {
+      ASSERT_THAT(db_->Put({}, "a", "1"), IsOk());
+      ASSERT_THAT(db_->Flush({}), IsOk());
+    }
+    filter.has_begun.wait();
+    EXPECT_THAT(db_->DestroyColumnFamilyHandle(filter.family), IsOk());
+    if (calls_close) {
+      EXPECT_THAT(db_->Close(), IsOk());
+    }
+    db_.reset();
+    EXPECT_EQ(filter.failures, 0) << calls_close;
+    options_.compaction_filter = nullptr;
+    ASSERT_THAT(rocksdb::DestroyDB("/db", options_), IsOk());
+  }
 }
 
 TEST_F(CppApi, AKeyForWhichTheComparatorThrowsIsNotWritten) {
