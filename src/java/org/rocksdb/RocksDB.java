@@ -132,7 +132,13 @@ public class RocksDB extends RocksObject {
       synchronized (closeLock) {
         if (handle.isOpen()) {
           upkeep.run(RocksDB::awaitListeners); // They may still use the database.
-          handle.closeAndWait(RocksDB::closeEngine);
+          try {
+            if (!dbOptions.listeners.isEmpty()) {
+              upkeep.run(RocksDB::closeEngine); // They may read during the last events.
+            }
+          } finally {
+            handle.closeAndWait(RocksDB::closeEngine);
+          }
         }
       }
     } else if (isFirst) {

@@ -214,6 +214,39 @@ class CallbackMisuseTest extends DatabaseFixture {
   }
 
   @Test
+  void aListenerReadsWhileItsDatabaseCloses() throws Exception {
+    CompletableFuture<RocksDB> flushed = new CompletableFuture<>();
+    CompletableFuture<String> value = new CompletableFuture<>();
+    Consumer<RocksDB> readAtClose =
+        its -> {
+          flushed.complete(its);
+          try {
+            while (acceptsWrites(its)) {
+              Thread.yield();
+            }
+            value.complete(text(its.get(KEY)));
+          } catch (RocksDBException | RuntimeException error) {
+            value.completeExceptionally(error);
+          }
+        };
+    options.setListeners(List.of(new AfterFlush(readAtClose)));
+    reopen();
+    db.put(KEY, KEY);
+    db.flush(new FlushOptions().setWaitForFlush(false));
+    flushed.get().close(); // It gives the listener some seconds before it rejects writes.
+    assertEquals("key", value.get());
+  }
+
+  private static boolean acceptsWrites(RocksDB db) {
+    try {
+      db.syncWal();
+      return true;
+    } catch (RocksDBException closing) {
+      return false;
+    }
+  }
+
+  @Test
   void aListenerHasClosedAnotherDatabaseWhenTheCallReturns() throws Exception {
     CompletableFuture<String> result = new CompletableFuture<>();
     Consumer<RocksDB> useOther =
