@@ -11,6 +11,9 @@
 
 namespace lissom {
 
+// The expire_after of a column family in RocksDB's TtlDB: exactly 6000 years.
+inline constexpr int64_t kWriteTimeShiftSeconds = int64_t{15} * 146097 * 86400;
+
 struct BindingFilterContext : CompactionFilter::Context {
   // `context` must come from the engine, which passes only this type.
   static const BindingFilterContext& Of(

@@ -12,6 +12,7 @@
 #include "db/options/family_options.h"
 #include "lissom/clock.h"
 #include "table/format/internal_key.h"
+#include "util/binding_filter.h"
 #include "util/error.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
@@ -86,8 +87,11 @@ absl::Status SettingsAtOpen::Check(const RecoveredState& state) const {
 absl::Status SettingsAtOpen::CheckKeepsFilter(const std::string& name) const {
   const bool is_listed =
       name == kDefaultFamilyName || given_.column_families.contains(name);
+  const ColumnFamilyOptions& its = FamilyOptionsOf(options_, name);
+  // Only a binding has the filter of a TtlDB, and passes it at every open.
   if (!saved_.HasOwnFilter(name) || (is_listed && !given_.use_saved_options) ||
-      FamilyOptionsOf(options_, name).compaction_filter_factory != nullptr) {
+      its.compaction_filter_factory != nullptr ||
+      its.expire_after == absl::Seconds(kWriteTimeShiftSeconds)) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat(

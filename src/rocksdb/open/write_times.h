@@ -8,10 +8,9 @@
 
 #include <cstdint>
 
-namespace lissom {
+#include "util/binding_filter.h"
 
-// 400 years have 146097 days, so only the year of a date changes.
-inline constexpr int64_t kWriteTimeShiftSeconds = int64_t{15} * 146097 * 86400;
+namespace lissom {
 
 // Returns the write time in seconds since 1970 that an expiry time in
 // microseconds stands for, or -1 if it is an ordinary expiry time. An ingestion
