@@ -34,6 +34,7 @@
 namespace lissom::bindings {
 
 using lissom::IsLostDirectory;
+using lissom::ReadManifest;
 using lissom::ReadSavedOptions;
 
 // As DB::Open.

@@ -31,7 +31,7 @@ class DBWithTTL final : public DB {
     }
     if (read_only) {
       return OpenWith(options, path, families, handles, db, true,
-                      rocksdb_open_for_read_only_column_families, false);
+                      rocksdb_cpp_open_ttl_reader);
     }
     return OpenWith(options, path, families, handles, db, false,
                     rocksdb_open_column_families_with_ttl, ttls.data());

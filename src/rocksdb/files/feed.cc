@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "db/bindings.h"
+#include "lissom/clock.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/write_times.h"
 #include "src/rocksdb/timestamps/version_writes.h"
@@ -41,9 +42,7 @@ class BatchCopier final : public WriteBatch::Handler {
     const int64_t time =
         WriteTimeOf(static_cast<uint64_t>(absl::ToUnixMicros(expiry)));
     if (!database_.is_ttl_db || time < 0) return PutCF(family, key, value);
-    std::string with_time(value);
-    AppendFixed32(&with_time, static_cast<uint32_t>(time));
-    return Add({Record::Kind::kPut, family, key, with_time});
+    return AddWithTime({Record::Kind::kPut, family, key, value}, time);
   }
   absl::Status Delete(Bytes key) override { return DeleteCF(0, key); }
   absl::Status DeleteRange(Bytes begin, Bytes end) override {
@@ -71,9 +70,14 @@ class BatchCopier final : public WriteBatch::Handler {
  private:
   absl::Status AddWithoutWriteTime(const Record& record) {
     if (!database_.is_ttl_db) return Add(record);
-    return absl::UnimplementedError(
-        "get_updates_since for a value without a write time in a database with "
-        "a TTL");
+    // The reader cuts off four bytes, so the value needs some time.
+    return AddWithTime(record, absl::ToUnixSeconds(Clock::System()->Now()));
+  }
+  absl::Status AddWithTime(Record record, int64_t time) {
+    std::string with_time(record.value);
+    AppendFixed32(&with_time, static_cast<uint32_t>(time));
+    record.value = with_time;
+    return Add(record);
   }
   absl::Status Add(const Record& record) {
     if (record.kind == Record::Kind::kLogData ||

@@ -229,6 +229,7 @@ Handle* OpenDatabase(
   if (exists && request.is_ttl_db && !request.read_only) {
     CheckHasWriteTimes(request, options);
   }
+  if (exists && !request.is_ttl_db) CheckIsNoTtlDatabase(request, options);
   handle->memory =
       MemoryShare::Create(given, request.families, request.read_only, options);
   if (request.counts_stalls) {
@@ -260,7 +261,7 @@ Handle* OpenDatabase(
   if (!request.read_only) {
     handle->saved_options = std::make_unique<SavedOptions>(
         OpenedOrSame(options.file_system, request.path), handle->path, given,
-        request.families);
+        request.families, request.is_ttl_db);
   }
   for (size_t i = 0; i < families.size() && request.handles != nullptr; ++i) {
     request.handles[i] = families[i].release();

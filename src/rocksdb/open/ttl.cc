@@ -11,6 +11,7 @@
 #include "lissom/clock.h"
 #include "lissom/status.h"
 #include "src/rocksdb/errors.h"
+#include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/open/write_times.h"
 #include "util/binding_filter.h"
 
@@ -75,6 +76,35 @@ bool IsEmptyFamily(const Options& options, const std::string& path,
   return metrics.memtable_entries == 0 && metrics.table_bytes == 0;
 }
 
+// Returns whether the engine's settings show that one of the families is of a
+// database with a TTL. Releases up to 0.8.0 did not mark such databases.
+bool HasSettingsOfTtl(const OpenRequest& request,
+                      const SavedOptionsPlace& place) {
+  const auto saved = bindings::ReadSavedOptions(place.files, request.path);
+  Options options;
+  if (!saved.ok() || !saved->ApplyTo(options).ok() ||
+      !saved->AddUnlisted(options).ok()) {
+    return false;
+  }
+  options.column_families["default"] =
+      static_cast<ColumnFamilyOptions&>(options);
+  bool expires = false;
+  for (const FamilyRequest& family : request.families) {
+    const absl::Duration after =
+        options.column_families[family.name].expire_after;
+    if (after == absl::Seconds(kWriteTimeShiftSeconds)) return true;
+    if (after != absl::ZeroDuration()) expires = true;
+  }
+  // Releases up to 0.7.0 saved the TTL as an ordinary expiry. Only they left no
+  // settings in the manifest.
+  if (!expires || !Exists(place.files, place.path())) return false;
+  const auto manifest = bindings::ReadManifest(place.files, request.path);
+  return manifest.ok() &&
+         std::ranges::none_of(manifest->families, [](const auto& family) {
+           return family.settings.has_value();
+         });
+}
+
 void StoreWriteTimes(ColumnFamilyOptions& options) {
   options.merge_operator = nullptr;
   options.expire_after = absl::Seconds(kWriteTimeShiftSeconds);
@@ -114,6 +144,16 @@ void CheckHasWriteTimes(const OpenRequest& request, const Options& options) {
              ", whose values have no write times because it had a merge "
              "operator and no TTL. Copy them to a new column family");
     }
+  }
+}
+
+void CheckIsNoTtlDatabase(const OpenRequest& request, const Options& options) {
+  const SavedOptionsPlace place = {*options.file_system, request.path};
+  if (IsMarkedWithTtl(place) || HasSettingsOfTtl(request, place)) {
+    Refuse("an open without a TTL of " + request.path +
+           ", which is a database with a TTL. Its values would lack the four "
+           "bytes of write time that RocksDB leaves at their end. Open it with "
+           "a TTL, which may be 0");
   }
 }
 

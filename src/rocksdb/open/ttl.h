@@ -23,6 +23,10 @@ void ApplyTtl(const FamilyRequest& family, ColumnFamilyOptions& options);
 // from getting write times.
 void CheckHasWriteTimes(const OpenRequest& request, const Options& options);
 
+// Throws if the database was opened with a TTL before. RocksDB would return
+// each value with its write time, so programs cut off the last four bytes.
+void CheckIsNoTtlDatabase(const OpenRequest& request, const Options& options);
+
 // If an open has failed because a family without a TTL must have write times
 // instead of merges, or the reverse, changes `options` and returns true.
 bool AdaptToStoredValues(const absl::Status& status, const OpenRequest& request,

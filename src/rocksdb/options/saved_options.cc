@@ -17,6 +17,7 @@ namespace lissom::rocksdb_c {
 namespace {
 
 constexpr const char* kTemporarySuffix = ".tmp";
+constexpr const char* kTtlSubject = "ttl";
 constexpr const char* kMayLackPrefixExtractor = "may_lack_prefix_extractor";
 
 std::string ChecksumOf(absl::string_view text) {
@@ -162,7 +163,8 @@ struct Subjects {
 SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
                            const std::string& directory,
                            const rocksdb_options_t& database,
-                           std::span<const FamilyRequest> families)
+                           std::span<const FamilyRequest> families,
+                           bool is_ttl_db)
     : files_(std::move(files)),
       place_{*files_, directory},
       database_line_(LineOf("database", database)) {
@@ -170,6 +172,7 @@ SavedOptions::SavedOptions(std::shared_ptr<FileSystem> files,
     const std::string subject = SubjectOfFamily(family.name);
     family_lines_[subject] = LineOf(subject, *family.options);
   }
+  if (is_ttl_db) family_lines_[kTtlSubject] = WithChecksum(kTtlSubject);
   if (!IsKnownToHold(place_, AllLines())) Rewrite(/*with_space=*/false);
 }
 
@@ -223,6 +226,12 @@ void SavedOptions::Rewrite(bool with_space) noexcept try {
   is_behind_ = false;
 } catch (...) {
   is_behind_ = true;
+}
+
+bool IsMarkedWithTtl(const SavedOptionsPlace& place) try {
+  return Subjects(ReadWhole(place).value_or("")).by_name.contains(kTtlSubject);
+} catch (const Error&) {
+  return false;
 }
 
 bool RemoveSavedOptions(FileSystem& files, const std::string& directory) {

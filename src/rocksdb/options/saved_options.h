@@ -4,9 +4,10 @@
 //
 //   line = checksum TAB subject (TAB name=value)... NEWLINE
 //
-// The subject is "database", or "family " and a name. The last line of a
-// subject counts. Fields are escaped as in C. The checksum is FNV-1a of what
-// follows its tab, in 16 hexadecimal digits.
+// The subject is "database", or "family " and a name. A database with a TTL
+// also has a line "ttl". The last line of a subject counts. Fields are escaped
+// as in C. The checksum is FNV-1a of what follows its tab, in 16 hexadecimal
+// digits.
 //
 // An open replaces the file in one step if it differs or cannot be read. The
 // line "database" comes last then, so a file without it is damaged. Later
@@ -46,7 +47,7 @@ class SavedOptions {
  public:
   SavedOptions(std::shared_ptr<FileSystem> files, const std::string& directory,
                const rocksdb_options_t& database,
-               std::span<const FamilyRequest> families);
+               std::span<const FamilyRequest> families, bool is_ttl_db);
   ~SavedOptions() { Settle(); }
 
   void SetDatabase(const rocksdb_options_t& options);
@@ -81,6 +82,9 @@ struct LoadedOptions {
 // Returns copies of `base` with what the database in `path` has saved.
 LoadedOptions LoadOptions(const char* path, const rocksdb_options_t& base,
                           bool lenient);
+
+// Returns whether the file has the line "ttl". False if it cannot be read.
+bool IsMarkedWithTtl(const SavedOptionsPlace& place);
 
 // Returns whether there was a file.
 bool RemoveSavedOptions(FileSystem& files, const std::string& directory);

@@ -400,6 +400,8 @@ TEST_F(CppApi, ADatabaseWithATtlOpensWithAMergeOperator) {
               IsOk());
   db_ = std::move(db);
   EXPECT_EQ(Get("a"), "1");
+  EXPECT_TRUE(
+      rocksdb::DB::OpenForReadOnly(options_, "/db", &db_).IsNotSupported());
 }
 
 TEST_F(CppApi, ThreadsShareTheHandlesOfOptions) {

@@ -171,6 +171,17 @@ TEST_P(ReleasedCDatabase, WithATtlOpensWhole) {
   ExpectWhole("c-ttl-killed", WithTtl());
 }
 
+TEST_P(ReleasedCDatabase, WithATtlDoesNotOpenWithoutOne) {
+  Copy("c-ttl-killed", path_);
+  const std::string error = Open({.families = WithTtl().families});
+  if (GetParam() == "format-0.4") {
+    // Nothing distinguishes it from a database with an ordinary expiry.
+    EXPECT_EQ(error, "");
+  } else {
+    EXPECT_THAT(error, HasSubstr("an open without a TTL"));
+  }
+}
+
 TEST_P(ReleasedCDatabase, WithATtlIsRestoredWhole) {
   ASSERT_EQ(Restore("c-ttl-backups"), "");
   ExpectWhole("c-ttl-backups", WithTtl());

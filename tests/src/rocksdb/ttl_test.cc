@@ -2,13 +2,16 @@
 // test waits.
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/write_times.h"
+#include "src/rocksdb/write/batch.h"
 #include "tests/src/rocksdb/c_fixture.h"
 #include "tests/support/expect_ok.h"
 #include "util/coding.h"
@@ -79,6 +82,50 @@ class CTtl : public c_helpers::CFixture {
     const absl::Time expiry =
         db_->db->GetExpiry({}, key).value_or(absl::InfiniteFuture());
     return WriteTimeOf(static_cast<uint64_t>(absl::ToUnixMicros(expiry)));
+  }
+  // Returns the values of the batch with this sequence number. Each must end
+  // with the current time, which is removed.
+  Values ValuesInFeed(uint64_t sequence) {
+    rocksdb_wal_iterator_t* made = nullptr;
+    EXPECT_EQ(ErrorOf([&](char** error) {
+                made = rocksdb_get_updates_since(db_, sequence, nullptr, error);
+              }),
+              "");
+    if (made == nullptr) return {};
+    const auto feed = Owned(made, rocksdb_wal_iter_destroy);
+    const auto batch = Owned(rocksdb_wal_iter_get_batch(feed.get(), nullptr),
+                             rocksdb_writebatch_destroy);
+    Values values;
+    batch->batch->ForEach([&](const rocksdb_c::Record& record) {
+      const std::string_view value = record.value;
+      ASSERT_GE(value.size(), 4u);
+      const int64_t time = DecodeFixed32(&value[value.size() - 4]);
+      EXPECT_GE(time, now_ - 1);
+      EXPECT_LE(time, absl::ToUnixSeconds(absl::Now()));
+      values.emplace_back(value.substr(0, value.size() - 4));
+    });
+    return values;
+  }
+  // Closes the handle, and opens the database as Python does.
+  absl::StatusOr<std::unique_ptr<DB>> OpenWithSavedOptions() {
+    Close();
+    Options options;
+    options.use_saved_options = true;
+    return DB::Open(options, path_);
+  }
+  // Expects that no kind of open succeeds without a TTL.
+  void ExpectNeedsTtl() {
+    Close();
+    const char* const path = path_.c_str();
+    const auto locks = Owned(rocksdb_transactiondb_options_create(),
+                             rocksdb_transactiondb_options_destroy);
+    EXPECT_THAT(
+        (Values{
+            Open(), ErrorOf(rocksdb_open_for_read_only, options_, path, false),
+            ErrorOf(rocksdb_open_as_secondary, options_, path, path),
+            ErrorOf(rocksdb_optimistictransactiondb_open, options_, path),
+            ErrorOf(rocksdb_transactiondb_open, options_, locks.get(), path)}),
+        testing::Each(Refuses("an open without a TTL")));
   }
   std::string Merge(const std::string& key) {
     return ErrorOf(rocksdb_merge, db_, write_, key.data(), key.size(),
@@ -274,11 +321,92 @@ TEST_F(CTtl, AFeedShowsTheWriteTimeAfterEachValue) {
   EXPECT_LE(time, absl::ToUnixSeconds(absl::Now()));
 }
 
-TEST_F(CTtl, AFeedFailsAtAValueWithoutAWriteTime) {
+TEST_F(CTtl, AFeedAppendsTheCurrentTimeInAFamilyThatMerges) {
   rocksdb_options_set_uint64add_merge_operator(options_);
   ASSERT_EQ(OpenWithTtl(0), "");
   ASSERT_EQ(Put("k", "value"), "");
-  EXPECT_THAT(Since(1), Refuses("without a write time"));
+  ASSERT_EQ(Merge("sum"), "");
+  const std::string one("\1\0\0\0\0\0\0", 8);
+  EXPECT_EQ(ValuesInFeed(1), Values{"value"});
+  EXPECT_EQ(ValuesInFeed(2), Values{one});
+  EXPECT_EQ((Values{Get("k"), Get("sum")}), (Values{"value", one}));
+}
+
+TEST_F(CTtl, AFeedAppendsTheCurrentTimeToAValueWithAnOrdinaryExpiry) {
+  ASSERT_EQ(OpenWithTtl(kHour), "");
+  const absl::Time soon = absl::FromUnixSeconds(now_ + kHour);
+  ASSERT_OK(db_->db->PutWithExpiry({}, "k", "value", soon));
+  EXPECT_EQ(ValuesInFeed(1), Values{"value"});
+  EXPECT_EQ(Get("k"), "value");
+  EXPECT_EQ(db_->db->GetExpiry({}, "k").value(), soon);
+}
+
+TEST_F(CTtl, AnOpenWithoutATtlIsRejected) {
+  for (const int seconds : {kHour, 0}) {
+    ASSERT_EQ(OpenWithTtl(seconds), "");
+    ASSERT_EQ(Put("k", "v"), "");
+    ExpectNeedsTtl();
+    // As in a database of release 0.8.0, only the engine's settings are left.
+    ASSERT_TRUE(std::filesystem::remove(path_ + "/rocksdb-options"));
+    ExpectNeedsTtl();
+    EXPECT_EQ(KeysWithTtl(0), "k");
+  }
+  Close();
+  ASSERT_EQ(ErrorOf(rocksdb_destroy_db, options_, path_.c_str()), "");
+  EXPECT_EQ(Open(), "");
+  EXPECT_EQ(Open(), "");
+}
+
+TEST_F(CTtl, AnOpenWithoutATtlIsRejectedIfAllFamiliesMerge) {
+  rocksdb_options_set_uint64add_merge_operator(options_);
+  ASSERT_EQ(OpenWithTtl(0), "");
+  ASSERT_EQ(Merge("k"), "");
+  ExpectNeedsTtl();
+}
+
+TEST_F(CTtl, AnOrdinaryExpiryDoesNotMakeADatabaseWithATtl) {
+  ASSERT_EQ(OpenWith({"k"}), "");
+  Close();
+  Options options;
+  options.expire_after = absl::Hours(1);
+  ASSERT_OK(DB::Open(options, path_));
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(Get("k"), "k");
+}
+
+TEST_F(CTtl, PutsWithTheSavedOptionsGetWriteTimesUnlessTheFamilyMerges) {
+  rocksdb_options_set_uint64add_merge_operator(options_);
+  ASSERT_EQ(OpenWithTtl(0), "");
+  for (const char* const name : {"timed", "also timed"}) {
+    ASSERT_EQ(ErrorOf([&](char** error) {
+                families_.push_back(rocksdb_create_column_family_with_ttl(
+                    db_, options_, name, kHour, error));
+              }),
+              "");
+  }
+  const auto db = OpenWithSavedOptions();
+  ASSERT_OK(db);
+  const ColumnFamily timed = (*db)->GetColumnFamily("timed").value();
+  ASSERT_OK((*db)->Put({}, "k", "v"));
+  ASSERT_OK((*db)->Put({}, timed, "k", "v"));
+  EXPECT_EQ((*db)->GetExpiry({}, "k").value(), absl::InfiniteFuture());
+  const absl::Time expiry = (*db)->GetExpiry({}, timed, "k").value();
+  EXPECT_GE(WriteTimeOf(static_cast<uint64_t>(absl::ToUnixMicros(expiry))),
+            now_ - 1);
+}
+
+TEST_F(CTtl, TheTtlStillAppliesAfterAnOpenWithTheSavedOptions) {
+  rocksdb_options_set_disable_auto_compactions(options_, 1);
+  ASSERT_EQ(OpenWithTtl(kHour), "");
+  ASSERT_EQ(Ingest({Aged("old", int64_t{2} * kHour)}), "");
+  {
+    const auto db = OpenWithSavedOptions();
+    ASSERT_OK(db);
+    EXPECT_EQ((*db)->Get("0").value_or("?"), "old");
+    ASSERT_OK((*db)->Put({}, "k", "v"));
+  }
+  EXPECT_EQ(KeysWithTtl(kHour), "k");
+  EXPECT_GE(WrittenAt("k"), now_ - 1);
 }
 
 }  // namespace
