@@ -30,8 +30,9 @@ bool IsStoredName(std::string_view name) {
          (name.ends_with(".sst") || name.ends_with(".blob"));
 }
 
-// The ids of the intact backups by the path and the id of their database,
-// newest first. The id alone is not enough, because `cp -r` copies it.
+// The ids of the intact backups by the path of their database and their series,
+// newest first. The series alone is not enough, because it may be the id of the
+// database, which `cp -r` copies.
 using BackupsByDatabase =
     std::map<std::pair<std::string, std::string>, std::vector<uint64_t>>;
 
@@ -43,7 +44,7 @@ BackupsByDatabase ByDatabase(const std::vector<BackupInfo>& all) {
     // A backup of an older release takes the path of the next one with its id.
     std::string& path = paths[backup->database_id];
     if (!backup->database_path.empty()) path = backup->database_path;
-    databases[{path, backup->database_id}].push_back(backup->id);
+    databases[{path, backup->series}].push_back(backup->id);
   }
   return databases;
 }
@@ -163,8 +164,8 @@ absl::StatusOr<uint64_t> BackupDirectory::Newest() const {
         absl::FailedPreconditionError(path_ + ": no backups there"),
         {.kind = ErrorKind::kNoBackup});
   }
-  // A database that was restored or repaired in its place has a new id, but it
-  // continues the old one.
+  // A database that was restored or repaired in its place may begin a new
+  // series, but it replaces the old database.
   std::map<std::string, uint64_t> newest;
   for (const auto& [database, ids] : ByDatabase(all)) {
     const auto& [path, id] = database;

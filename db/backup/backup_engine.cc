@@ -36,6 +36,7 @@ absl::Status WithBackup(const BackupOptions& options, const std::string& path,
                    .state = std::move(content->state),
                    .may_go_on = [&options] { return CheckNotStopped(options); },
                    .random_seed = SystemSeed(),
+                   .backup = FingerprintOf(content->info),
                    .options = std::move(content->options),
                    .rocksdb_options = std::move(content->rocksdb_options)};
     for (const StoredFile& stored : content->files) {

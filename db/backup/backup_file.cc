@@ -21,6 +21,7 @@ constexpr char kOptionsTag = 124;
 constexpr char kOldOptionsTag = 127;
 constexpr char kRocksDbOptionsTag = 126;
 constexpr char kDatabaseTag = 125;
+constexpr char kSeriesTag = 123;
 constexpr size_t kIdDigits = 32;
 
 struct CheckedBackup {
@@ -123,6 +124,7 @@ BackupContent FieldsOf(const CheckedBackup& checked) {
   } else if (const auto edit = VersionEdit::Decode(body); edit.ok()) {
     info.database_id = DigitsOfId(edit->database_id.value_or(FileId()));
   }
+  info.series = TakeBackupField(kSeriesTag, body).value_or(info.database_id);
   return content;
 }
 
@@ -131,6 +133,12 @@ BackupContent FieldsOf(const CheckedBackup& checked) {
 std::string DigitsOfId(const FileId& id) {
   return absl::StrCat(absl::Hex(id.high, absl::kZeroPad16),
                       absl::Hex(id.low, absl::kZeroPad16));
+}
+
+uint64_t FingerprintOf(const BackupInfo& info) {
+  return Hash64(absl::StrCat(info.database_id, " ", info.id, " ",
+                             info.last_sequence, " ",
+                             absl::ToUnixMicros(info.time)));
 }
 
 std::string StoredFile::Name() const {
@@ -155,6 +163,7 @@ absl::StatusOr<std::string> EncodeBackup(const BackupContent& content) {
   }
   const BackupInfo& info = content.info;
   AppendBackupField(kDatabaseTag, info.database_id + info.database_path, body);
+  AppendBackupField(kSeriesTag, info.series, body);
   body += record;
   std::string bytes(kBackupMagic);
   for (const uint64_t word :

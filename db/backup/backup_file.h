@@ -10,7 +10,8 @@
 //           perhaps the byte 126, a varint length and the file rocksdb-options;
 //           since 0.8.0 the byte 125, a varint length, the database's id as 32
 //           hexadecimal digits and its path;
-//           older versions skip these three as unknown fields of
+//           since 0.9.0 the byte 123, a varint length and the series;
+//           older versions skip these four as unknown fields of
 //           the first edit of a manifest (db/FORMAT.md)
 //   end     XXH3-64 of the body, with the checksum of the header as its seed
 #ifndef LISSOM_DB_BACKUP_BACKUP_FILE_H_
@@ -34,6 +35,9 @@ inline constexpr std::string_view kBackupMagic = "lissombk";
 
 // Returns the id as in BackupInfo::database_id.
 std::string DigitsOfId(const FileId& id);
+
+// Distinguishes a backup from all others, also from those in other directories.
+uint64_t FingerprintOf(const BackupInfo& info);
 
 struct StoredFile {
   DataFile data = {};

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "db/backup/backup_file.h"
 #include "db/backup/checked_copy.h"
@@ -48,6 +50,7 @@ class BackupWriter {
         .last_sequence = db_.state.flushed_sequence,
         .database_id = DigitsOfId(db_.state.database_id),
         .database_path = ResolvedPosixPath(db_.directory)};
+    LISSOM_ASSIGN_OR_RETURN(content_.info.series, ChooseSeries(ids.backups));
     content_.options = db_.options;
     content_.rocksdb_options = db_.rocksdb_options;
     ManifestState& state = content_.state;
@@ -69,6 +72,27 @@ class BackupWriter {
       content_.info.bytes += data.size;
     }
     return Publish();
+  }
+
+  // A series continues only from its newest backup, so that a database never
+  // pushes out backups whose changes it has not seen.
+  absl::StatusOr<std::string> ChooseSeries(const std::vector<uint64_t>& ids) {
+    const BackupInfo& own = content_.info;
+    std::set<std::string> passed;
+    for (auto id = ids.rbegin(); id != ids.rend(); ++id) {
+      const absl::StatusOr<BackupInfo> info =
+          ReadBackupInfo(files_, directory_.BackupPath(*id), *id);
+      if (absl::IsDataLoss(info.status())) continue;
+      LISSOM_RETURN_IF_ERROR(info.status());
+      if (info->database_path == own.database_path &&
+          passed.insert(info->series).second &&
+          (info->database_id == own.database_id ||
+           FingerprintOf(*info) == db_.state.restored_from)) {
+        return info->series;
+      }
+    }
+    if (!passed.contains(own.database_id)) return own.database_id;
+    return absl::StrCat(own.database_id, "-", own.id);
   }
 
   absl::Status MayGoOn() const {

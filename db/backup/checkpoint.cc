@@ -75,6 +75,7 @@ class CheckpointWriter {
       : db_(db), files_(std::move(files)), path_(path), state_(db.state) {
     state_.database_id = NewIdFor(
         state_.database_id, Random(Hash64(path, db.random_seed)).NextFileId());
+    state_.restored_from = db.backup;
     state_.manifest_number = state_.next_file_number++;
     LeaveOutLogs(state_);
   }

@@ -55,6 +55,7 @@ struct FrozenDb {
   // The copy stops with the error that this returns.
   std::function<absl::Status()> may_go_on;
   uint64_t random_seed = 0;  // For the id of a checkpoint.
+  uint64_t backup = 0;       // With Source::kBackup, its FingerprintOf.
   // Writes the changes that are only in memory to new tables in a directory,
   // and adds these to a copy of `state`. They have no blob files. Null: there
   // are no such changes.

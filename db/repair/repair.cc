@@ -393,7 +393,10 @@ class Repairer {
     LISSOM_RETURN_IF_ERROR(NameMergeOperators());
     // Whoever relies on what was written, such as a server of a cluster, sees
     // by the id that this is no longer the same database.
-    if (!job_.hurt().empty()) state.database_id = job_.NewFileId();
+    if (!job_.hurt().empty()) {
+      state.database_id = job_.NewFileId();
+      state.restored_from = 0;
+    }
     state.manifest_number = state.NewFileNumber();
     if (logs_ != nullptr) LeaveOutLogs(state);
     return lost_.Commit(state, job_.NewFileId(),

@@ -139,6 +139,7 @@ absl::Status ManifestNumbers::ApplyIdentity(const VersionEdit& edit) {
       return absl::DataLossError("the database's id changes");
     }
     basics_.database_id = *edit.database_id;
+    basics_.restored_from = edit.restored_from;
     common_.has_database_id = true;
   }
   return absl::OkStatus();
@@ -305,6 +306,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   VersionEdit edit;
   edit.comparator = state.comparator;
   edit.database_id = state.database_id;
+  edit.restored_from = state.restored_from;
   edit.min_log_number = state.min_log_number;
   edit.next_file_number = state.next_file_number;
   edit.flushed_sequence = state.flushed_sequence;

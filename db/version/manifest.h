@@ -31,6 +31,7 @@ struct ManifestBasics {
   Features features = 0;  // That the database uses.
   std::string comparator;
   FileId database_id;
+  uint64_t restored_from = 0;  // See VersionEdit.
   uint64_t min_log_number = 0;
   uint64_t next_file_number = 1;
   SequenceNumber flushed_sequence = 0;

@@ -38,6 +38,7 @@ constexpr uint8_t kFamily = Must(12);
 constexpr uint8_t kDroppedFamily = Must(13);
 constexpr uint8_t kFlushedFamily = Must(14);
 constexpr uint8_t kRemovedFamilyTable = Must(15);
+constexpr uint8_t kRestoredFrom = May(16);
 constexpr uint8_t kExpiredTime = Must(19);
 constexpr uint8_t kExpiryJump = Must(20);
 constexpr uint8_t kFirstEmptyLog = May(21);
@@ -402,6 +403,8 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
       return ReadOnce(value, &to->comparator);
     case kDatabaseId:
       return ReadOnce(value, &to->database_id);
+    case kRestoredFrom:
+      return fields::Decode(value, &to->restored_from);
     case kMinLogNumber:
       return ReadOnce(value, &to->min_log_number, kMaxFileNumber);
     case kNextFileNumber:
@@ -465,6 +468,7 @@ std::string VersionEdit::Encode() const {
   });
   AppendIfAny(&out, kComparator, comparator);
   AppendIfAny(&out, kDatabaseId, database_id);
+  AppendIfAny(&out, kRestoredFrom, restored_from);
   AppendIfAny(&out, kMinLogNumber, min_log_number);
   AppendIfAny(&out, kNextFileNumber, next_file_number);
   AppendIfAny(&out, kFlushedSequence, flushed_sequence);

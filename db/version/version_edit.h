@@ -81,6 +81,9 @@ struct VersionEdit {
   Features needs = 0;
   std::optional<std::string> comparator;
   std::optional<FileId> database_id;
+  // Identifies the backup from which a restore has made the database with this
+  // id (db/backup/backup_file.h). 0: there is none.
+  uint64_t restored_from = 0;
   // Logs below this number are not needed any more.
   std::optional<uint64_t> min_log_number;
   // All file numbers in use are below this.

@@ -90,6 +90,10 @@ struct BackupInfo {
   // The absolute path of the database's directory. It is empty for backups of
   // releases up to 0.7.0.
   std::string database_path = {};
+  // Backups with the same database_path and series are one history, of which a
+  // purge keeps the newest. A database continues a series if the newest backup
+  // in it is its own, or is the one that it was restored from.
+  std::string series = {};
 };
 
 class LISSOM_EXPORT BackupEngine {
@@ -140,14 +144,13 @@ class LISSOM_EXPORT BackupEngine {
   // .backup file of another backup is corrupt, the call may have to keep all
   // tables.
   absl::Status DeleteBackup(uint64_t id);
-  // Deletes all backups except the `keep` newest of each database, and any
-  // leftovers from interrupted calls. Two backups are of the same database if
-  // they have the same database_id and database_path. Before a purge deletes a
-  // backup, it verifies one that remains of the same database. A backup with a
-  // corrupt .backup file belongs to no database, and is deleted too.
+  // Deletes all backups except the `keep` newest of each series (see
+  // BackupInfo::series), and any leftovers from interrupted calls. Before a
+  // purge deletes a backup, it verifies one that remains of the same series. A
+  // backup with a corrupt .backup file is in no series, and is deleted too.
   // kDataLoss: one of the `keep` newest backups has a corrupt .backup file, a
-  // remaining backup lacks a table, or none of a database's remaining backups
-  // passes VerifyBackup. Nothing was deleted.
+  // remaining backup lacks a table, or none of the remaining backups of a
+  // series passes VerifyBackup. Nothing was deleted.
   absl::Status PurgeOldBackups(size_t keep);
 
  private:

@@ -5,11 +5,14 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
+#include "lissom/repair.h"
 #include "lissom/sst_file.h"
 #include "lissom/testing/fault_injection_file_system.h"
 #include "tests/db/backup/db_on_disk.h"
@@ -296,6 +299,118 @@ TEST_F(BackupTest, ANewDatabaseInTheSamePlaceDoesNotPushOutTheOldOne) {
   Must(disk_->FlipBit(Stored().back(), 800));
   Must(engine_->PurgeOldBackups(1));
   EXPECT_EQ(IdsOf(*engine_), (Ids{2, 3}));
+}
+
+class BackupSeriesTest : public BackupTest {
+ protected:
+  void Open(const std::string& path = "/db") {
+    db_.reset();
+    db_ = Must(DB::Open(OptionsOn(home_), path));
+  }
+  void Destroy() {
+    db_.reset();
+    Must(DB::Destroy(OptionsOn(home_), "/db"));
+  }
+  void RestoreInPlace(uint64_t id) {
+    Destroy();
+    Must(engine_->RestoreBackup(id, "/db", home_));
+    Open();
+  }
+  void Move(const std::string& from, const std::string& to) {
+    db_.reset();
+    Must(home_->CreateDirectory(to));
+    for (const std::string& path : FilesWith(*home_, from + "/")) {
+      Must(home_->RenameFile(path, to + path.substr(from.size()), {}));
+    }
+    Must(home_->RemoveDirectory(from));
+  }
+  Ids AfterPurge(size_t keep) {
+    Must(engine_->PurgeOldBackups(keep));
+    return IdsOf(*engine_);
+  }
+};
+
+TEST_F(BackupSeriesTest, ARestoreOfTheNewestBackupInPlaceContinuesIt) {
+  Must(db_->Put({}, "ada", "secret"));
+  BackupInfo newest = Backup();
+  for (uint64_t run = 2; run <= 6; ++run) {
+    RestoreInPlace(newest.id);
+    Must(db_->Delete({}, "ada"));
+    Must(db_->CompactRange({}, std::nullopt, std::nullopt));
+    Open();  // A new manifest must still name the backup.
+    if (run % 2 == 0) db_ = Must(DB::OpenReadOnly(OptionsOn(home_), "/db"));
+    const BackupInfo before = std::exchange(newest, Backup());
+    EXPECT_NE(newest.database_id, before.database_id);
+    EXPECT_EQ(AfterPurge(2), (Ids{run - 1, run}));
+  }
+  for (const auto& [path, bytes] : BytesOf(*disk_)) {
+    EXPECT_EQ(bytes.find("secret"), std::string::npos) << path;
+  }
+  // It continues after the restored backup is gone, too.
+  EXPECT_EQ(AfterPurge(1), Ids{6});
+  Backup();
+  EXPECT_EQ(AfterPurge(1), Ids{7});
+}
+
+TEST_F(BackupSeriesTest, ARestoreOfAnOlderBackupBeginsANewOne) {
+  Backup();
+  Backup();
+  RestoreInPlace(1);
+  Backup();
+  Backup();
+  EXPECT_EQ(AfterPurge(1), (Ids{2, 4}));
+}
+
+TEST_F(BackupSeriesTest, TheRestoredBackupMustStillBeTheNewest) {
+  Must(engine_->RestoreBackup(Backup().id, "/clone", home_));
+  Backup();
+  Destroy();
+  Move("/clone", "/db");
+  Open();
+  Backup();
+  EXPECT_EQ(AfterPurge(1), (Ids{2, 3}));
+}
+
+TEST_F(BackupSeriesTest, ADatabaseThatReturnsDoesNotPushOutItsSuccessor) {
+  Backup();
+  Move("/db", "/aside");
+  RestoreInPlace(1);
+  Backup();
+  Destroy();
+  Move("/aside", "/db");
+  Open();
+  Backup();
+  Backup();
+  EXPECT_EQ(AfterPurge(1), (Ids{2, 4}));
+}
+
+TEST_F(BackupSeriesTest, ABackupInAnotherDirectoryIsNotTheRestoredOne) {
+  const auto other = EngineOn(std::make_shared<MemoryFileSystem>());
+  Must(other->CreateBackup(*db_));
+  AddTable();
+  Backup();
+  Destroy();
+  Must(other->RestoreBackup(1, "/db", home_));
+  Open();
+  Backup();
+  EXPECT_EQ(AfterPurge(1), (Ids{1, 2}));
+}
+
+TEST_F(BackupSeriesTest, ACheckpointOrALossyRepairOfARestoreBeginsANewOne) {
+  AddTable();
+  RestoreInPlace(Backup().id);
+  Must(db_->CreateCheckpoint({}, "/checkpoint"));
+  AddTable();  // The checkpoint does not share it.
+  db_.reset();
+  Must(home_->FlipBit(FilesWith(*home_, "/db/", ".sst").back(), 800));
+  EXPECT_FALSE(Must(DB::Repair(OptionsOn(home_), "/db")).hurt.empty());
+  Open();
+  Backup();
+  Destroy();
+  Move("/checkpoint", "/db");
+  Open();
+  Backup();
+  EXPECT_EQ(AfterPurge(1), (Ids{1, 2, 3}));
 }
 
 TEST_F(BackupTest, WrongCallsChangeNothing) {

@@ -103,6 +103,7 @@ VersionEdit RandomEdit(Random& random) {
   if (random.OneIn(3)) edit.expired_time = RandomNumber(random);
   if (random.OneIn(3)) edit.comparator = RandomBytes(random);
   if (random.OneIn(3)) edit.database_id = random.NextFileId();
+  if (random.OneIn(3)) edit.restored_from = RandomNumber(random);
   if (random.OneIn(2)) {
     edit.min_log_number = RandomNumber(random, kMaxFileNumber);
   }
