@@ -30,6 +30,9 @@ struct BindingOptions {
   // Off: Open never fails because of the saved settings. The binding lists all
   // column families, and their options alone decide, as in RocksDB.
   bool checks_saved_settings = true;
+  // Off: after a crash, new writes get the sequence numbers of lost ones, as in
+  // RocksDB, whose replicas expect consecutive numbers.
+  bool reserves_sequences = true;
 };
 
 }  // namespace lissom

@@ -122,7 +122,8 @@ BindingOptions BindingOptionsOf(const OpenRequest& request) {
       .can_hold_files = true,
       .close_saves_unlogged = given.avoid_flush_during_shutdown == 0,
       .holds_events = !given.listeners.empty(),
-      .checks_saved_settings = false};
+      .checks_saved_settings = false,
+      .reserves_sequences = false};
   if (!given.log_directory.empty()) {
     binding.log_path = LogPathIn(given.log_directory, request.path);
   }
