@@ -76,6 +76,7 @@ class CheckpointWriter {
     state_.database_id = NewIdFor(
         state_.database_id, Random(Hash64(path, db.random_seed)).NextFileId());
     state_.restored_from = db.backup;
+    if (state_.reserved_sequence.has_value()) state_.reserved_sequence = 0;
     state_.manifest_number = state_.next_file_number++;
     LeaveOutLogs(state_);
   }

@@ -55,6 +55,21 @@ bool WasClosedCleanly(const ManifestState& manifest) {
          manifest.logs.size() == manifest.closed_logs.size();
 }
 
+// Returns the sequence after which new writes begin. What remains reserved is
+// skipped in whole blocks, so that a feed can tell from the number of abandoned
+// sequences where the recovered changes end.
+SequenceNumber LastUsedSequence(const RecoveredState& state) {
+  const SequenceNumber reserved = state.manifest.reserved_sequence.value_or(0);
+  if (reserved == 0) return state.replay.last_seen;
+  SequenceNumber last = state.replay.last_applied;
+  for (const SequenceNumber unlogged : state.manifest.family_sequences) {
+    if (unlogged == last + 1) ++last;
+  }
+  const SequenceNumber rest = std::max(reserved, state.replay.last_seen) - last;
+  const uint64_t blocks = (rest + kSequenceBlock - 1) / kSequenceBlock;
+  return std::min(last + blocks * kSequenceBlock, kMaxSequence);
+}
+
 class Opener {
  public:
   Opener(const Options& options, const std::string& path,
@@ -370,9 +385,11 @@ class Opener {
       std::vector<std::shared_ptr<const TableSource>> families,
       VersionEdit& edit, bool* switched) {
     const ManifestState& manifest = state.manifest;
-    const SequenceNumber last = state.replay.last_seen;
-    const uint64_t abandoned =
-        options_.keep_wal_bytes == 0 ? 0 : last - state.replay.last_applied;
+    const SequenceNumber last = edit.LargestSequence();
+    // A feed may continue from a kept log, or from before the skipped blocks.
+    const bool has_feed =
+        options_.keep_wal_bytes != 0 || last != state.replay.last_seen;
+    const uint64_t abandoned = has_feed ? last - state.replay.last_applied : 0;
     // Each session has other file ids, even with a fixed seed.
     const uint64_t seed = options_.random_seed + manifest.next_file_number;
     const FileId id = Random(seed ^ kFirstLogId).NextFileId();
@@ -393,11 +410,13 @@ class Opener {
     }
     // With this switch of CURRENT the replayed logs are not needed any more. So
     // the bytes of a torn log are never read again.
-    LISSOM_ASSIGN_OR_RETURN(session.versions,
-                            VersionSet::Create({.source = source_,
-                                                .families = std::move(families),
-                                                .random_seed = seed},
-                                               manifest, edit, switched));
+    LISSOM_ASSIGN_OR_RETURN(
+        session.versions,
+        VersionSet::Create({.source = source_,
+                            .families = std::move(families),
+                            .random_seed = seed,
+                            .reserves_sequences = binding_.reserves_sequences},
+                           manifest, edit, switched));
     if (session.log != nullptr) return session;
     // Beside a manifest with one edit, a log with a later number means damage.
     if (is_taken) LISSOM_RETURN_IF_ERROR(session.versions->Apply({}));
@@ -413,8 +432,16 @@ class Opener {
   absl::Status Install(RecoveredState state, bool* switched) {
     LISSOM_RETURN_IF_ERROR(RemoveLogsOfUnfinishedResumes(
         files(), path_, options_.keep_wal_bytes, state));
-    const SequenceNumber last = state.replay.last_seen;
+    const SequenceNumber last = LastUsedSequence(state);
     VersionEdit edit;
+    // If the last writer has reserved nothing, or the first write must get the
+    // number 1, that write makes the reservation. A crash before it skips none.
+    const bool had_reserved =
+        std::exchange(state.manifest.reserved_sequence, {}).has_value();
+    if (binding_.reserves_sequences && (had_reserved || !exists_) &&
+        (last != 0 || !options_.begin_at_sequence_zero)) {
+      edit.reserved_sequence = BlockAfter(last);
+    }
     settings_.Record(state.manifest);
     edit.min_log_number = state.manifest.next_file_number;
     edit.flushed_sequence = last;

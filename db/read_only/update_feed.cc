@@ -84,8 +84,11 @@ class UpdateFeed final : public UpdateIterator {
   absl::StatusOr<bool> Find(Update* update) {
     if (next_ > visible_) LISSOM_RETURN_IF_ERROR(Look());
     if (next_ > visible_) return false;
-    if (const SequenceNumber last = PassRestarts(); last >= next_) {
-      return GiveGap(last + 1, /*may_have_writes=*/false, update);
+    if (const LogFile* const log = PassRestarts()) {
+      // Only a caller who has seen lost writes starts within the skipped
+      // blocks.
+      const uint64_t skipped = log->abandoned / kSequenceBlock * kSequenceBlock;
+      return GiveGap(log->base + 1, next_ > log->base + 1 - skipped, update);
     }
     while (!deps_.families.closed()) {
       LogRecord record;
@@ -150,8 +153,8 @@ class UpdateFeed final : public UpdateIterator {
   }
 
   // Leaves the logs before a restart as soon as their acknowledged writes have
-  // ended. Returns the last abandoned sequence if the next one is abandoned.
-  SequenceNumber PassRestarts() {
+  // ended. Returns the log that calls the next sequence abandoned, or null.
+  const LogFile* PassRestarts() {
     for (; restart_ < listing_.restarts.size(); ++restart_) {
       const LogFile& log = listing_.restarts[restart_];
       if (next_ <= log.base - log.abandoned) break;
@@ -161,9 +164,9 @@ class UpdateFeed final : public UpdateIterator {
         tail_.reset();
         log_ = log.number;
       }
-      if (next_ <= log.base) return log.base;
+      if (next_ <= log.base) return &log;
     }
-    return 0;
+    return nullptr;
   }
 
   absl::StatusOr<bool> PeekTail(LogRecord* record) {

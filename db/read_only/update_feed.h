@@ -1,10 +1,9 @@
 // The UpdateIterator of a writable database. It reads the logs with a
 // LogReader, and shows a record only when the visible sequence has passed it.
 //
-// Recovery gives the sequences of lost writes to new ones, which a feed that
-// continues would skip. So the feed accepts and returns only positions that
-// survive a crash: it syncs the logs, and has the manifest reserve the
-// sequences that are in no log.
+// The feed accepts and returns only positions that survive a crash, even if the
+// database reserves no sequences: it syncs the logs, and has the manifest
+// record the sequences that are in no log.
 //
 // A sequence that has no record is explained in one of three ways, and is then
 // reported as Update::Kind::kNotLogged:
@@ -16,7 +15,8 @@
 //
 // Update::may_have_writes has the same three sources. The record says which of
 // its skipped sequences changed no key. Nothing that was abandoned is in the
-// database. And after the last record, the write path knows.
+// database, but the caller may have seen it. And after the last record, the
+// write path knows.
 #ifndef LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
 #define LISSOM_DB_READ_ONLY_UPDATE_FEED_H_
 

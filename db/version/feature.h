@@ -25,13 +25,13 @@ inline constexpr Features kIngestedTables = 32;  // A marker in the WAL.
 
 // The names in the manifest, in the order of the bits.
 inline constexpr std::string_view kFeatureNames[] = {
-    "the format of release 0.8.0", "merge operators", "range deletes",
+    "the format of release 0.9.0", "merge operators", "range deletes",
     "column families", "expiry", "ingested tables",
     // Only earlier releases have added these to a manifest.
     "blob files", "ingested expiry", "frames",
     "expiry after the clock went back", "keys over 1 MiB",
     "tables ingested amid writes", "trimmed tables", "packed values",
-    "write times", "partly compacted tables"};
+    "write times", "partly compacted tables", "the format of release 0.8.0"};
 
 // Calls visit(name) for each of the features.
 template <typename Visit>

@@ -116,6 +116,14 @@ void ManifestNumbers::Adopt(const VersionEdit& edit, ManifestNumbers part) {
   flushed_families_.merge(part.flushed_families_);
 }
 
+void ManifestNumbers::UpdateReservation(VersionEdit& edit) const {
+  const SequenceNumber reserved = basics_.reserved_sequence.value_or(0);
+  if (reserved == 0 || edit.reserved_sequence.has_value()) return;
+  const SequenceNumber next = BlockAfter(edit.last_sequence.value_or(0));
+  if (next > reserved + kSequenceBlock / 4) edit.reserved_sequence = next;
+  if (!edit.logs_closed.empty()) edit.reserved_sequence = 0;
+}
+
 void ManifestNumbers::Forget(uint32_t family) {
   if (const auto found = families_.find(family); found != families_.end()) {
     names_.erase(found->second.name);
@@ -155,6 +163,8 @@ absl::Status ManifestNumbers::ApplyCounters(const VersionEdit& edit) {
                                  &basics_.flushed_sequence));
   LISSOM_RETURN_IF_ERROR(Advance("the last sequence number", edit.last_sequence,
                                  &basics_.last_sequence));
+  if (edit.reserved_sequence)
+    basics_.reserved_sequence = edit.reserved_sequence;
   if (basics_.min_log_number > basics_.next_file_number ||
       basics_.flushed_sequence > basics_.last_sequence) {
     return absl::DataLossError(absl::StrCat(
@@ -311,6 +321,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   edit.next_file_number = state.next_file_number;
   edit.flushed_sequence = state.flushed_sequence;
   edit.last_sequence = state.last_sequence;
+  edit.reserved_sequence = state.reserved_sequence;
   edit.logs_created = state.logs;
   edit.logs_closed = state.closed_logs;
   edit.families = state.families;
@@ -618,6 +629,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   LogRecord record;
   uint64_t ordinal = 0;
   uint64_t first_empty_log = 0;
+  std::vector<SequenceNumber> family_sequences;
   while (true) {
     const uint64_t offset = reader->offset();
     LISSOM_ASSIGN_OR_RETURN(const bool more, reader->Next(&record));
@@ -631,12 +643,17 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
     const absl::StatusOr<VersionEdit> edit =
         VersionEdit::Decode(record.payload);
     if (!edit.ok()) return Locate(edit.status(), path, offset);
+    const uint32_t last_family = numbers.basics().last_family;
     const absl::Status applied = FoldEdit(*edit, numbers, tables);
     if (!applied.ok()) return Locate(applied, path, offset);
     if (!numbers.complete() || numbers.basics().next_file_number <= number) {
       return CorruptionError(path, offset, "the first edit is incomplete");
     }
     first_empty_log = edit->first_empty_log;
+    if (ordinal > 1 && (numbers.basics().last_family != last_family ||
+                        !edit->dropped_families.empty())) {
+      family_sequences.push_back(numbers.basics().last_sequence);
+    }
   }
   LISSOM_RETURN_IF_ERROR(CheckEnd(*reader, path));
   if (ordinal == 0) {
@@ -653,6 +670,7 @@ absl::StatusOr<ManifestState> ReadManifest(FileSystem& file_system,
   state.manifest_edits = ordinal;
   state.is_torn = reader->end().kind != LogReader::End::Kind::kClean;
   state.first_empty_log = first_empty_log;
+  state.family_sequences = std::move(family_sequences);
   std::erase_if(state.logs, [&](const VersionEdit::LogCreated& log) {
     if (!state.may_be_copy() || log.number < first_empty_log) return false;
     const std::string wal = WalFileName(directory, log.number);

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -36,6 +37,7 @@ struct ManifestBasics {
   uint64_t next_file_number = 1;
   SequenceNumber flushed_sequence = 0;
   SequenceNumber last_sequence = 0;
+  std::optional<SequenceNumber> reserved_sequence;  // See VersionEdit.
   uint32_t last_family = 0;     // The largest id that a family ever had.
   ExpiryTime expired_time = 0;  // See VersionEdit.
   std::vector<ExpiryJump> expiry_jumps;
@@ -61,6 +63,8 @@ struct ManifestState : ManifestBasics {
   // That of the last edit. `logs` omits the missing WALs from this number on.
   uint64_t first_empty_log = 0;
   bool may_be_copy() const { return first_empty_log != 0; }
+  // The sequences of the edits that create or drop column families, ascending.
+  std::vector<SequenceNumber> family_sequences = {};
   // Files of a user in the directory have these numbers, so no new file gets
   // them. They are not stored.
   std::set<uint64_t> foreign_numbers = {};
@@ -98,6 +102,9 @@ class ManifestNumbers {
   // The part is a copy without these other families. Adopt throws no exception.
   ManifestNumbers PartFor(const VersionEdit& edit) const;
   void Adopt(const VersionEdit& edit, ManifestNumbers part);
+
+  // Lets `edit` renew the reserved sequences early, or release them at Close.
+  void UpdateReservation(VersionEdit& edit) const;
 
   const ManifestBasics& basics() const { return basics_; }
   // Of the families whose tables are, or were, ahead of flushed_sequence.

@@ -39,6 +39,7 @@ constexpr uint8_t kDroppedFamily = Must(13);
 constexpr uint8_t kFlushedFamily = Must(14);
 constexpr uint8_t kRemovedFamilyTable = Must(15);
 constexpr uint8_t kRestoredFrom = May(16);
+constexpr uint8_t kReservedSequence = Must(17);
 constexpr uint8_t kExpiredTime = Must(19);
 constexpr uint8_t kExpiryJump = Must(20);
 constexpr uint8_t kFirstEmptyLog = May(21);
@@ -413,6 +414,8 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
       return ReadOnce(value, &to->flushed_sequence, kMaxSequence);
     case kLastSequence:
       return ReadOnce(value, &to->last_sequence, kMaxSequence);
+    case kReservedSequence:
+      return ReadOnce(value, &to->reserved_sequence, kMaxSequence);
     case kExpiredTime:
       return to->expired_time == 0 &&
              fields::Decode(value, &to->expired_time) && to->expired_time != 0;
@@ -473,6 +476,7 @@ std::string VersionEdit::Encode() const {
   AppendIfAny(&out, kNextFileNumber, next_file_number);
   AppendIfAny(&out, kFlushedSequence, flushed_sequence);
   AppendIfAny(&out, kLastSequence, last_sequence);
+  AppendIfAny(&out, kReservedSequence, reserved_sequence);
   AppendIfAny(&out, kExpiredTime, expired_time);
   AppendIfAny(&out, kFirstEmptyLog, first_empty_log);
   for (const ExpiryJump& jump : expiry_jumps) {

@@ -5,6 +5,7 @@
 #ifndef LISSOM_DB_VERSION_VERSION_EDIT_H_
 #define LISSOM_DB_VERSION_VERSION_EDIT_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -24,6 +25,13 @@ namespace lissom {
 inline constexpr uint64_t kMaxFileNumber = (uint64_t{1} << 62) - 1;
 constexpr bool IsFileNumber(uint64_t number) {
   return number != 0 && number <= kMaxFileNumber;
+}
+
+// Sequence numbers are reserved and skipped in blocks of this size (FORMAT.md).
+// They suffice for 2^28 crashes.
+inline constexpr SequenceNumber kSequenceBlock = SequenceNumber{1} << 26;
+constexpr SequenceNumber BlockAfter(SequenceNumber last) {
+  return std::min(last + kSequenceBlock, kMaxSequence);
 }
 
 struct VersionEdit {
@@ -93,6 +101,10 @@ struct VersionEdit {
   std::optional<SequenceNumber> flushed_sequence;
   // Sequences up to this one may have been used, and are not used again.
   std::optional<SequenceNumber> last_sequence;
+  // Writes that no file shows may have used the sequences below this one. 0:
+  // the database was closed cleanly. It is in no edit if the last writer did
+  // not reserve sequences.
+  std::optional<SequenceNumber> reserved_sequence;
   std::vector<LogCreated> logs_created;
   std::vector<LogClosed> logs_closed;
   std::vector<Family> families;

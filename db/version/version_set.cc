@@ -415,6 +415,7 @@ void VersionSet::Rep::TakeAddedSources() {
 // Checks `edit`, and returns what it would change, without changing the state.
 absl::StatusOr<Step> VersionSet::Rep::Prepare(VersionEdit edit) {
   TakeAddedSources();
+  numbers.UpdateReservation(edit);
   ManifestNumbers part = numbers.PartFor(edit);
   FamilyVersions named = TreesNamedBy(edit);
   return Take(sources, std::move(part), std::move(named), std::move(edit));
@@ -776,6 +777,22 @@ std::vector<uint64_t> VersionSet::TakeObsoleteManifests() {
 
 void VersionSet::RaiseLastSequence(SequenceNumber sequence) {
   RaiseTo(rep_->last_sequence, sequence);
+}
+
+absl::StatusOr<SequenceNumber> VersionSet::ReserveSequences(
+    SequenceNumber needed) {
+  if (!rep_->deps.reserves_sequences) return kMaxSequence;
+  // Seals and changes of column families take sequences without asking.
+  constexpr SequenceNumber kMargin = kSequenceBlock / 2;
+  {
+    MutexLock lock(rep_->mu);
+    const auto reserved = rep_->numbers.basics().reserved_sequence.value_or(0);
+    if (reserved >= needed + kMargin) return reserved - kMargin;
+  }
+  VersionEdit edit;
+  edit.reserved_sequence = BlockAfter(needed);
+  LISSOM_RETURN_IF_ERROR(Apply(edit));
+  return std::min(needed + kMargin, kMaxSequence);
 }
 
 }  // namespace lissom

@@ -40,6 +40,7 @@ class VersionSet {
     // When the manifest is larger than this, and more than twice as large as a
     // new one would be, a new manifest is written.
     uint64_t manifest_roll_bytes = uint64_t{4} << 20;
+    bool reserves_sequences = false;  // Off: ReserveSequences does nothing.
   };
 
   // Creates a VersionSet with `state` and then `edit`. Writes a new manifest
@@ -143,6 +144,9 @@ class VersionSet {
   // Later edits say that sequences up to this one may be in use, so that they
   // are not used again after a crash.
   void RaiseLastSequence(SequenceNumber sequence);
+  // Returns a sequence of at least `needed`, up to which writes may go. It
+  // seldom has to write an edit, because other edits renew the reservation.
+  absl::StatusOr<SequenceNumber> ReserveSequences(SequenceNumber needed);
 
   // What the manifest says has expired.
   ExpiredTimes expired_times() const;

@@ -221,8 +221,12 @@ class KillTest : public testing::Test {
   }
 
   void Verify() {
+    // A reader does not skip the reserved sequence numbers.
     absl::StatusOr<std::unique_ptr<DB>> db =
-        DB::Open(KillOptions(), root_ + "/db");
+        DB::OpenReadOnly(KillOptions(), root_ + "/db");
+    ASSERT_OK(db);
+    const uint64_t written = (*db)->LatestSequence();
+    db = DB::Open(KillOptions(), root_ + "/db");
     ASSERT_OK(db);
     for (int t = 0; t < kThreads; ++t) {
       const uint64_t last = acknowledged_[static_cast<size_t>(t)];
@@ -238,7 +242,7 @@ class KillTest : public testing::Test {
     const uint64_t last = (*db)->LatestSequence();
     const absl::Status fed =
         CheckFeed({**db, options, "", Counts()},
-                  last - std::min<uint64_t>(last - 1, 200), last);
+                  written - std::min<uint64_t>(written - 1, 200), last);
     EXPECT_TRUE(fed.ok() || absl::IsUnavailable(fed)) << fed;
     ASSERT_OK((*db)->Close());
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -11,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/bindings.h"
 #include "db/filename.h"
+#include "db/version/version_edit.h"
 #include "db/wal/log_reader.h"
 #include "db/wal/log_writer.h"
 #include "lissom/repair.h"
@@ -111,9 +111,10 @@ TEST_F(FeedTest, TellsWritesWithoutTheLogFromOtherGaps) {
   Create("i");
   PutUnlogged();
   for (int session = 0; session < 3; ++session) {
-    EXPECT_EQ(Since(2), "2! 5 6! ") << session;
-    EXPECT_EQ(Since(3), "3? 5 6! ") << session;
-    EXPECT_EQ(Since(7), "7! ") << session;
+    const std::string skipped = session == 2 ? "8? " : "";
+    EXPECT_EQ(Since(2), "2! 5 6! " + skipped) << session;
+    EXPECT_EQ(Since(3), "3? 5 6! " + skipped) << session;
+    EXPECT_EQ(Since(7), "7! " + skipped) << session;
     session == 0 ? Reopen() : Crash();
   }
 }
@@ -126,7 +127,7 @@ TEST_F(FeedTest, AfterACrashOnlyWritesThatMayRemainCount) {
   Create("f");  // The manifest has its sequence, but no record has.
   Crash();
   Put("b");
-  EXPECT_EQ(Since(1), "1! 2 3? 5 ");
+  EXPECT_EQ(Since(1), absl::StrCat("1! 2 3? ", kSequenceBlock + 3, " "));
 }
 
 TEST_F(FeedTest, AnyGapInALogOfAnEarlierReleaseMayHaveWrites) {
@@ -146,7 +147,7 @@ TEST_F(FeedTest, AnyGapInALogOfAnEarlierReleaseMayHaveWrites) {
   }
   Ok(copy->Write());
   Crash();
-  EXPECT_EQ(Since(1), "1! 2 ");
+  EXPECT_EQ(Since(1), "1! 2 3? ");
 }
 
 TEST_F(FeedTest, AResumeHidesNoWriteWithoutTheLog) {
@@ -217,21 +218,19 @@ TEST_F(FeedTest, NeverShowsAWriteThatFailed) {
 }
 
 TEST_F(FeedTest, APositionKeepsItsMeaningAfterPowerLoss) {
-  const std::function<void()> changes[] = {[this] { Put("a"); },
-                                           [this] { PutUnlogged(); }};
   for (const uint64_t keep : {0, 1 << 20}) {
     options_.keep_wal_bytes = keep;
-    for (const auto& change : changes) {
+    for (const bool is_logged : {true, false}) {
       for (const bool reads : {false, true}) {
         const auto feed =
             *writer_->GetUpdatesSince(writer_->LatestSequence() + 1);
-        for (int i = 0; i < 3; ++i) change();
+        for (int i = 0; i < 3; ++i) is_logged ? Put("a") : PutUnlogged();
         const uint64_t position = writer_->LatestSequence() + 1;
         // A feed either returns the position or accepts it.
         EXPECT_EQ((reads ? Drain(*feed) : Since(position)).empty(), !reads);
         disk_ = disk_->CrashImageNow(CrashPolicy::SyncedOnly());
         Crash();
-        std::string later;
+        std::string later = absl::StrCat(position, is_logged ? "? " : "! ");
         for (int i = 0; i < 5; ++i) {
           Put("b");
           absl::StrAppend(&later, writer_->LatestSequence(), " ");
@@ -405,6 +404,11 @@ class KeptLogsFeed : public FeedTest {
     }
     return all;
   }
+  // Is this a position that only writes which the power cut has undone lead to?
+  bool IsAfterLostWrites(uint64_t position) const {
+    return position > recovered_ && position <= skipped_to_ &&
+           (position - recovered_ - 1) % kSequenceBlock != 0;
+  }
   // Is the update the write that the database has, or a gap where it has none?
   bool Agrees(const Update& update) {
     for (const uint64_t n : Sequences()) {
@@ -414,7 +418,9 @@ class KeptLogsFeed : public FeedTest {
       const bool agrees =
           update.kind == Update::Kind::kBatch
               ? status.ok() && update.batch.data() == BatchOf(n, value).data()
-              : absl::IsNotFound(status) && !update.may_have_writes;
+              : absl::IsNotFound(status) &&
+                    update.may_have_writes ==
+                        IsAfterLostWrites(update.first_sequence);
       if (!agrees) return false;
     }
     return true;
@@ -483,6 +489,7 @@ class KeptLogsFeed : public FeedTest {
                                   ToString(memory_->operation(cut - 1)), ", ",
                                   ToString(policy)));
         options_.file_system = replayer.Image(policy);
+        recovered_ = (*DB::OpenReadOnly(options_, "/db"))->LatestSequence();
         CheckAfterCut(whole);
       }
     }
@@ -490,14 +497,16 @@ class KeptLogsFeed : public FeedTest {
   void CheckAfterCut(bool whole) {
     Reopen();
     ASSERT_NE(writer_, nullptr);
+    skipped_to_ = writer_->LatestSequence();
     CheckFeeds();
-    // It may get the sequence of a lost write that a kept log still has.
     Ok(Append("after"));
     EXPECT_LE(CheckFeeds(), whole ? 1 : writer_->LatestSequence());
   }
 
   std::string padding_ = std::string(3000, 'p');  // Only logs have it.
   uint64_t last_before_cut_ = UINT64_MAX;
+  uint64_t recovered_ = 0;  // The last write that has survived the cut.
+  uint64_t skipped_to_ = 0;
 };
 
 TEST_F(KeptLogsFeed, APowerCutTakesNoSyncedWriteFromIt) {
@@ -525,6 +534,7 @@ TEST_F(KeptLogsFeed, ASecondPowerCutBringsNoLostWriteBack) {
   Reopen();
   ASSERT_TRUE(absl::IsNotFound(writer_->Get("3").status()));
   writer_.reset();
+  recovered_ = 1;
   for (size_t cut = first; cut <= image->operation_count(); ++cut) {
     SCOPED_TRACE(cut);
     options_.file_system = image->CrashImage(cut, CrashPolicy::SyncedOnly());

@@ -116,6 +116,9 @@ VersionEdit RandomEdit(Random& random) {
   if (random.OneIn(2)) {
     edit.last_sequence = RandomNumber(random, kMaxSequence);
   }
+  if (random.OneIn(3)) {
+    edit.reserved_sequence = RandomNumber(random, kMaxSequence);
+  }
   while (random.OneIn(2)) {
     edit.logs_created.push_back(
         {.number = RandomFileNumber(random), .id = random.NextFileId()});
@@ -288,7 +291,7 @@ TEST(VersionEdit, FeaturesComeFirstAndByName) {
   const std::string rest = edit.Encode();
   edit.needs =
       kCurrentFormat | kMergeOperators | kRangeDeletes | kColumnFamilies;
-  EXPECT_EQ(edit.Encode(), Field(kMust | 11, "the format of release 0.8.0") +
+  EXPECT_EQ(edit.Encode(), Field(kMust | 11, "the format of release 0.9.0") +
                                Field(kMust | 11, "merge operators") +
                                Field(kMust | 11, "range deletes") +
                                Field(kMust | 11, "column families") + rest);

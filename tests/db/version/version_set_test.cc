@@ -74,13 +74,46 @@ TEST(VersionSet, TheSmallestManifestIsAsTheFormatPageShowsIt) {
       "6c6973736f6d6d660000000038000000"
       "0100000000000000c510c70f6daff2b3"
       "16b85b5801f3832c0000000000000000"
-      "c4f19ad73b011f76f6bc2cc859000000"
+      "c4f19ad73b011f768ec4db0c59000000"
       "b6dab1418257018b1b74686520666f72"
       "6d6174206f662072656c656173652030"
-      "2e382e3081196c6973736f6d2e427974"
+      "2e392e3081196c6973736f6d2e427974"
       "6577697365436f6d70617261746f7282"
       "10887766554433221100ffeeddccbbaa"
       "99830100840102850100860100");
+}
+
+TEST(VersionSet, EditsRenewTheReservedSequencesAndCloseReleasesThem) {
+  const auto file_system = NewFileSystem();
+  VersionSet::Deps deps = DepsOn(file_system);
+  deps.reserves_sequences = true;
+  deps.manifest_roll_bytes = 1;
+  const auto set = *VersionSet::Create(deps, ManifestState(), Birth());
+  const auto reserved = [&] {
+    return ReadManifest(*file_system, kDirectory)->reserved_sequence;
+  };
+  EXPECT_EQ(reserved(), std::nullopt);
+  // The first write, one beyond the limit, and a huge batch.
+  SequenceNumber limit = 0;
+  for (const SequenceNumber count :
+       {uint64_t{1}, uint64_t{1}, uint64_t{1} << 31}) {
+    const SequenceNumber needed = limit + count;
+    limit = set->ReserveSequences(needed).value_or(0);
+    EXPECT_GE(limit, needed);
+    for (int i = 0; i < 20; ++i) ASSERT_OK(set->Apply({}));
+    EXPECT_EQ(reserved(), needed + kSequenceBlock);
+    EXPECT_LT(limit, reserved());
+  }
+  set->RaiseLastSequence(limit);
+  ASSERT_OK(set->Apply({}));
+  const size_t operations = file_system->operation_count();
+  EXPECT_GT(set->ReserveSequences(limit + 1).value_or(0), limit);
+  EXPECT_EQ(file_system->operation_count(), operations);
+  VersionEdit close;
+  close.logs_closed.push_back({.number = set->NewFileNumber()});
+  ASSERT_OK(set->Apply(close));
+  ASSERT_OK(set->Close());
+  EXPECT_EQ(reserved(), 0u);
 }
 
 TEST(VersionSet, EveryManifestHasTheTimeOfExpiryAndNamesTheFeature) {
