@@ -148,6 +148,9 @@ class ManifestDump {
       field("flushed sequence", *edit.flushed_sequence);
     }
     if (edit.last_sequence) field("last sequence", *edit.last_sequence);
+    if (edit.reserved_sequence) {
+      field("reserved sequence", *edit.reserved_sequence);
+    }
     if (edit.first_empty_log != 0)
       field("first empty log", edit.first_empty_log);
     if (edit.expired_time != 0)
@@ -245,6 +248,9 @@ class ManifestDump {
       line.Add("flushed_sequence", *edit.flushed_sequence);
     }
     if (edit.last_sequence) line.Add("last_sequence", *edit.last_sequence);
+    if (edit.reserved_sequence) {
+      line.Add("reserved_sequence", *edit.reserved_sequence);
+    }
     if (edit.expired_time != 0)
       line.Add("expired_time", ShownTime(edit.expired_time));
     sink_(std::move(line).Finish());

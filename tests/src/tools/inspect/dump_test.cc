@@ -632,7 +632,7 @@ TEST(Dumps, ShowExpiryIngestionsAndPrefixes) {
   for (const char* const expected :
        {"1 ingestion\n",
         "2 put with expiry \"apple\" = \"red\", expires 2223-07-06T14:13:20Z",
-        "uses expiry", "uses the format of release 0.8.0", "\"pear\", ingested",
+        "uses expiry", "uses the format of release 0.9.0", "\"pear\", ingested",
         "expires from 2223-07-06T14:13:20Z to 2223-07-06T14:13:20Z",
         "prefixes     2 bytes", "written by   SstFileWriter",
         "@ 2 put with expiry = \"red\", expires 2223-07-06T14:13:20Z"}) {
