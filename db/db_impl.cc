@@ -91,7 +91,9 @@ WritePathDeps DbImpl::WriteDeps() {
           .max_wal_bytes = parts_.options.max_total_wal_size,
           // The edit that creates a family names its feature, so the first
           // write to it needs no edit and no sync.
-          .features = parts_.versions->features() | kColumnFamilies};
+          .features = parts_.versions->features() | kColumnFamilies,
+          .reserve = std::bind_front(&VersionSet::ReserveSequences,
+                                     parts_.versions.get())};
 }
 
 DbDeps DbImpl::SharedDeps() {

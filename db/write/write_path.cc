@@ -116,10 +116,21 @@ template <typename Append, typename Insert>
 // everything that was added.
 inline absl::Status WritePath::BeginAppend(uint64_t count) {
   // Sequences have far fewer than 64 bits, so the sum cannot overflow.
-  if (last_sequence_ + count > kMaxSequence) [[unlikely]] {
-    return absl::InternalError("sequence numbers are used up");
+  if (last_sequence_ + count > sequence_limit_) [[unlikely]] {
+    return Reserve(last_sequence_ + count);
   }
   return absl::OkStatus();
+}
+
+[[gnu::cold, gnu::noinline]] absl::Status WritePath::Reserve(
+    SequenceNumber needed) {
+  if (needed > kMaxSequence) {
+    return absl::InternalError("sequence numbers are used up");
+  }
+  return Latching([&]() -> absl::Status {
+    LISSOM_ASSIGN_OR_RETURN(sequence_limit_, deps_.reserve(needed));
+    return absl::OkStatus();
+  });
 }
 
 inline void WritePath::AddToLog(const WriteRequest& request) {

@@ -19,10 +19,12 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/memtable/memtable.h"
 #include "db/metrics/metrics_recorder.h"
 #include "db/version/feature.h"
@@ -55,6 +57,9 @@ struct WritePathDeps {
   uint64_t max_wal_bytes = 0;
   // The features that the manifest names already.
   Features features = 0;
+  // See VersionSet::ReserveSequences.
+  std::function<absl::StatusOr<SequenceNumber>(SequenceNumber)> reserve =
+      [](SequenceNumber) { return kMaxSequence; };
 };
 
 // The padding keeps what writers change out of the cache lines of readers.
@@ -212,6 +217,7 @@ class WritePath final : private GroupCommitter {
   void MarkSync() override;
   absl::Status CommitAlone(const WriteRequest& request);
   absl::Status BeginAppend(uint64_t count);
+  absl::Status Reserve(SequenceNumber needed);
   void AddToLog(const WriteRequest& request);
   absl::Status InsertRequest(const WriteRequest& request, SequenceNumber first);
   absl::Status AppendGroup(Writer& first, Writer& last);
@@ -234,6 +240,7 @@ class WritePath final : private GroupCommitter {
   // them must lead its group, and have it named first.
   Features unnamed_features_;
   SequenceNumber last_sequence_;  // The last one that was used.
+  SequenceNumber sequence_limit_ = last_sequence_;  // From deps_.reserve.
   uint64_t max_wal_bytes_;
 
   // Release in Commit and Restart, acquire in readers. Every read loads it. So

@@ -108,6 +108,17 @@ TEST_F(CNumbers, EachFamilyCountsTheDeletesInItsMemtables) {
   EXPECT_EQ(Property("num-deletes-active-mem-table"), 0u);
 }
 
+TEST_F(CNumbers, ACrashSkipsNoSequenceNumber) {
+  ASSERT_EQ(OpenWith({"a", "b"}), "");
+  const std::string crashed = path_ + "-crashed";
+  std::filesystem::copy(path_, crashed);
+  Close();
+  std::filesystem::remove_all(path_);
+  std::filesystem::rename(crashed, path_);
+  ASSERT_EQ(OpenWith({"c"}), "");
+  EXPECT_EQ(rocksdb_get_latest_sequence_number(db_), 3u);
+}
+
 TEST_F(CNumbers, SequenceNumbersAreThoseOfTheEngine) {
   rocksdb_options_set_WAL_size_limit_MB(options_, 1);
   ASSERT_EQ(OpenFamilies({options_, options_}), "");
