@@ -295,7 +295,7 @@ absl::StatusOr<LogReader::End::Kind> LogReader::JudgeTail() {
 
 [[gnu::cold]] absl::StatusOr<std::unique_ptr<LogReader>> LogReader::Open(
     FileSystem& file_system, const std::string& path, LogKind kind,
-    uint64_t number) {
+    uint64_t number, std::string_view header) {
   const IoContext context = LogIoContext(kind);
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
                           file_system.OpenForRead(path, context));
@@ -303,9 +303,10 @@ absl::StatusOr<LogReader::End::Kind> LogReader::JudgeTail() {
   auto view = std::make_unique<FileView>(std::move(file), path, size, context);
   LISSOM_ASSIGN_OR_RETURN(const std::string_view bytes,
                           view->GetUpTo(0, kMaxLogHeaderBytes));
-  LISSOM_ASSIGN_OR_RETURN(const DecodedLogHeader header,
-                          DecodeLogHeader(bytes, path, kind, number));
-  return std::unique_ptr<LogReader>(new LogReader(std::move(view), header));
+  header = header.empty() ? bytes : header.substr(0, bytes.size());
+  LISSOM_ASSIGN_OR_RETURN(const DecodedLogHeader decoded,
+                          DecodeLogHeader(header, path, kind, number));
+  return std::unique_ptr<LogReader>(new LogReader(std::move(view), decoded));
 }
 
 bool LogReader::MoveTo(uint64_t offset) {

@@ -39,10 +39,10 @@ class LogReader {
   // Opens a log and verifies its header. I/O errors are returned unchanged.
   // kDataLoss: the file has no valid header of this kind and number. It is too
   // short or damaged, or it is another log under this name. kUnimplemented: a
-  // newer format.
+  // newer format. A repair may pass a `header` to use instead of the file's.
   static absl::StatusOr<std::unique_ptr<LogReader>> Open(
       FileSystem& file_system, const std::string& path, LogKind kind,
-      uint64_t number);
+      uint64_t number, std::string_view header = {});
   ~LogReader();
 
   const LogHeader& header() const { return header_; }
