@@ -36,13 +36,20 @@ absl::StatusOr<std::optional<std::string>> ReadEdge(FileSystem& files,
   return std::string(bytes).append(count - bytes.size(), '\0');
 }
 
-// The first bytes of a file, up to the end of the id of a log or blob file.
-constexpr size_t kBytesWithId = 40;
+// The first bytes of a file, which cover the header of a log or blob file.
+constexpr size_t kBytesWithId = 64;
 
+// All zeros if the header is corrupt, because the id may then have any origin.
 FileId IdInHeader(std::string_view start) {
   const char* const at =
       start.data() + (start.starts_with(kBlobMagic) ? 8 : 24);
-  return {DecodeFixed64(at), DecodeFixed64(at + 8)};
+  const FileId id = {DecodeFixed64(at), DecodeFixed64(at + 8)};
+  for (const size_t checksum_at : {32u, 48u, 56u}) {
+    if (DecodeFixed64(start.data() + checksum_at) ==
+        FileChecksum(id, 0, start.substr(0, checksum_at)))
+      return id;
+  }
+  return {};
 }
 
 // Only its end says what a table is, so a torn one may have any bytes.

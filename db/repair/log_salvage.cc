@@ -31,12 +31,56 @@ absl::Status LogSalvage::Survey() {
   return absl::OkStatus();
 }
 
-// Forgets the logs without a header: their checksums depend on it.
+// Records need the id and the base sequence in the header. One flipped bit is
+// found by trying all. After worse corruption the manifest has the id, and the
+// records get the lowest possible sequences, so that none is applied twice.
+absl::StatusOr<std::unique_ptr<LogReader>> LogSalvage::OpenLog(
+    uint64_t number) {
+  const std::string path = WalFileName(job_.directory(), number);
+  const auto open = [&](std::string_view header) {
+    return LogReader::Open(job_.files(), path, LogKind::kWal, number, header);
+  };
+  const auto listed =
+      std::ranges::find(known_.logs, number, &VersionEdit::LogCreated::number);
+  const bool is_listed = listed != known_.logs.end();
+  absl::StatusOr<std::unique_ptr<LogReader>> reader = open({});
+  if (reader.ok() && is_listed && (*reader)->header().id != listed->id)
+    return CorruptionError(path, 0, "another WAL file has replaced this one");
+  if (!absl::IsDataLoss(reader.status())) return reader;
+  loss_.Update(reader.status());
+  LISSOM_ASSIGN_OR_RETURN(const auto file, job_.files().OpenForRead(path, {}));
+  char scratch[kLogHeaderBytes + 8];  // No log with a record is shorter.
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view start,
+                          file->Read(0, sizeof scratch, scratch, {}));
+  if (start.size() < sizeof scratch) return reader;
+  for (size_t bit = 0; bit < 8 * start.size(); ++bit) {
+    std::string bytes(start);
+    bytes[bit / 8] = static_cast<char>(start[bit / 8] ^ (1 << bit % 8));
+    if (DecodeLogHeader(bytes, path, LogKind::kWal, number).ok())
+      return open(bytes);
+  }
+  if (!is_listed) return reader;
+  LogHeader header = {.number = number, .id = listed->id};
+  LISSOM_ASSIGN_OR_RETURN(const auto probe,
+                          open(EncodeLogHeader(header).bytes));
+  LogRecord first;
+  LISSOM_ASSIGN_OR_RETURN(bool found, probe->Next(&first));
+  if (!found) {
+    LISSOM_ASSIGN_OR_RETURN(found, probe->SkipDamage());
+    if (!found) return reader;
+    LISSOM_RETURN_IF_ERROR(probe->Next(&first).status());
+  }
+  // The result may wrap around, as the ordinals of the records do.
+  header.base_sequence =
+      std::max(visited_.value_or(0) + first.skipped, known_.flushed_sequence) +
+      1 - first.ordinal;
+  return open(EncodeLogHeader(header).bytes);
+}
+
+// Forgets the logs that cannot be read.
 absl::Status LogSalvage::ReadHeaders() {
   for (const uint64_t number : std::exchange(numbers_, {})) {
-    const absl::StatusOr<std::unique_ptr<LogReader>> reader =
-        LogReader::Open(job_.files(), WalFileName(job_.directory(), number),
-                        LogKind::kWal, number);
+    const absl::StatusOr<std::unique_ptr<LogReader>> reader = OpenLog(number);
     if (absl::IsDataLoss(reader.status())) {
       loss_.Update(reader.status());
       continue;
@@ -44,7 +88,8 @@ absl::Status LogSalvage::ReadHeaders() {
     LISSOM_RETURN_IF_ERROR(reader.status());
     numbers_.push_back(number);
     const LogHeader& header = (*reader)->header();
-    const SequenceNumber base = std::min(header.base_sequence, kMaxSequence);
+    const SequenceNumber base = header.base_sequence;
+    if (base > kMaxSequence) continue;
     if (!begin_.has_value()) begin_ = base;
     last_ = std::max(last_, base);
     if (header.abandoned == 0) continue;
@@ -64,10 +109,8 @@ bool LogSalvage::IsAbandoned(SequenceNumber first, SequenceNumber last) const {
 absl::Status LogSalvage::ForEachRecord(Visit visit) {
   visited_.reset();
   for (const uint64_t number : numbers_) {
-    LISSOM_ASSIGN_OR_RETURN(
-        const std::unique_ptr<LogReader> reader,
-        LogReader::Open(job_.files(), WalFileName(job_.directory(), number),
-                        LogKind::kWal, number));
+    LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<LogReader> reader,
+                            OpenLog(number));
     const absl::Status status = VisitLog(*reader, visit);
     if (!absl::IsDataLoss(status)) LISSOM_RETURN_IF_ERROR(status);
     loss_.Update(status);

@@ -7,6 +7,7 @@
 #define LISSOM_DB_REPAIR_LOG_SALVAGE_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
@@ -14,6 +15,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/open/replay_memtables.h"
 #include "db/repair/repair_job.h"
 #include "db/wal/log_format.h"
@@ -23,9 +25,10 @@ namespace lissom {
 
 class LogSalvage {
  public:
-  // `numbers` are those of the logs, ascending.
-  LogSalvage(RepairJob& job, std::vector<uint64_t> numbers)
-      : job_(job), numbers_(std::move(numbers)) {}
+  // `known` is what is left of the manifest. The `numbers` of the logs ascend.
+  LogSalvage(RepairJob& job, const ManifestState& known,
+             std::vector<uint64_t> numbers)
+      : job_(job), known_(known), numbers_(std::move(numbers)) {}
 
   // Reads the logs once, for the functions below. Writes nothing.
   absl::Status Survey();
@@ -52,6 +55,7 @@ class LogSalvage {
  private:
   using Visit = absl::FunctionRef<absl::Status(const LogRecord&)>;
 
+  absl::StatusOr<std::unique_ptr<LogReader>> OpenLog(uint64_t number);
   absl::Status ReadHeaders();
   absl::Status ForEachRecord(Visit visit);
   absl::Status VisitLog(LogReader& reader, Visit visit);
@@ -61,6 +65,7 @@ class LogSalvage {
                      std::vector<SavedTable>& tables);
 
   RepairJob& job_;
+  const ManifestState& known_;
   std::vector<uint64_t> numbers_;
   // The sequences after `first`, up to `second`, do not count (LogHeader).
   std::vector<std::pair<SequenceNumber, SequenceNumber>> abandoned_;

@@ -96,6 +96,27 @@ std::string ResultSettings(const SavedOptions& saved, const std::string& name) {
   return text;
 }
 
+// Returns an id with the origin of the database, or all zeros if no file has an
+// origin. Users copy tables, so manifests count first, and then WALs.
+absl::StatusOr<FileId> OriginOf(const std::vector<FoundFile>& files,
+                                const std::string& directory) {
+  for (const FileType type :
+       {FileType::kManifest, FileType::kWal, FileType::kTable}) {
+    const FoundFile* first = nullptr;
+    for (const FoundFile& file : files) {
+      if (file.type != type || !HasOrigin(file.id)) continue;
+      if (first == nullptr) first = &file;
+      if (OriginBits(file.id) == OriginBits(first->id)) continue;
+      return PathError(ErrorKind::kForeignFiles, directory,
+                       first->name + " and " + file.name +
+                           " are from different databases; move the other "
+                           "database's files away, and repair again");
+    }
+    if (first != nullptr) return first->id;
+  }
+  return FileId{};
+}
+
 class Repairer {
  public:
   Repairer(const Options& options, const std::string& path)
@@ -141,12 +162,13 @@ class Repairer {
     if (!remains_.is_whole || known.is_torn || !found_.has_all_named) {
       LISSOM_ASSIGN_OR_RETURN(found_, SortOutFiles(files, directory, names, {},
                                                    /*is_whole=*/false));
-      bool has_origins = false;
-      for (const FoundFile& file : found_.own) {
-        if (!HasOrigin(file.id)) continue;
-        has_origins = true;
+      const bool has_origins =
+          std::ranges::any_of(found_.own, HasOrigin, &FoundFile::id);
+      if (!remains_.has_state) {
         // The new id keeps this origin, because the blob files stay.
-        if (!remains_.has_state) remains_.state.database_id = file.id;
+        LISSOM_ASSIGN_OR_RETURN(known.database_id,
+                                OriginOf(found_.own, directory));
+        remains_.state.database_id = known.database_id;
       }
       const NumberedFiles own = ByType(found_.own);
       // Releases that give origins to files also mark ingested tables, but only
@@ -203,7 +225,8 @@ class Repairer {
   }
 
   absl::Status SurveyLogs() {
-    logs_ = std::make_unique<LogSalvage>(job_, present_[FileType::kWal]);
+    logs_ = std::make_unique<LogSalvage>(job_, remains_.state,
+                                         present_[FileType::kWal]);
     return logs_->Survey();
   }
 
