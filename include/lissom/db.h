@@ -188,8 +188,8 @@ class LISSOM_EXPORT DB final {
   // or wrong (lissom/repair.h). A database without corruption is left
   // unchanged. After an error or power loss during the repair, call it again.
   // kFailedPrecondition: the database is open, or is an unfinished checkpoint.
-  // kInvalidArgument: there is no database, or the options lack a comparator or
-  // a merge operator that the database needs.
+  // kInvalidArgument: there is no database, it is unclear which files are its
+  // own, or the options lack a comparator or a merge operator that it needs.
   static absl::StatusOr<RepairReport> Repair(const Options& options,
                                              const std::string& path);
 
@@ -619,7 +619,8 @@ class LISSOM_EXPORT DB final {
       const ColumnFamily& family, std::span<const KeyRange> ranges);
 
   // Returns the sequence number of the last acknowledged change. That includes
-  // unsynced writes, whose numbers are used again if power loss undoes them.
+  // unsynced writes. Their numbers are never used again, so the result jumps
+  // ahead when the database is opened after a crash (docs/followers.md).
   uint64_t LatestSequence() const;
 
  private:

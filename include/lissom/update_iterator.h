@@ -44,7 +44,7 @@ struct Update {
     kIngestion,
     // The WAL does not record what these sequence numbers were used for. They
     // may belong to writes with disable_wal, to creating or dropping a column
-    // family, or to no change at all, as after a failed write.
+    // family, or to no change at all, as after a failed write or a crash.
     kNotLogged,
   };
 
@@ -53,7 +53,8 @@ struct Update {
   uint64_t next_sequence = 0;   // Where a new feed would continue.
   WriteBatch batch = {};        // The changes; empty unless the kind is kBatch.
   // For kNotLogged, whether writes with disable_wal may be among these sequence
-  // numbers. If false, none of them put or deleted a key.
+  // numbers, or the feed starts after writes that a crash has undone. If false,
+  // none of the numbers put or deleted a key.
   bool may_have_writes = false;
 };
 
