@@ -29,7 +29,7 @@ absl::Status MalformedBlobReferenceError() {
 
 absl::StatusOr<BlobSet> BlobSet::With(
     const std::shared_ptr<const TableSource>& source, Tables removed,
-    Tables added) const {
+    Tables added, const BlobDeletions* deletions) const {
   BlobSet next;
   next.files_.reserve(files_.size());
   auto old = files_.begin();
@@ -57,6 +57,10 @@ absl::StatusOr<BlobSet> BlobSet::With(
       entry.live_bytes -= use->bytes;
     }
     if (entry.live_bytes == 0) continue;
+    uint64_t& time = entry.deletion_time;
+    if (deletions != nullptr && deletions->contains(entry.number))
+      time = std::min(time, deletions->at(entry.number));
+    next.oldest_deletion_ = std::min(next.oldest_deletion_, time);
     next.file_bytes_ += entry.file->info().size;
     next.live_bytes_ += entry.live_bytes;
     next.dead_bytes_ += entry.dead_bytes();

@@ -1,5 +1,5 @@
 // BlobSet has the blob files that the tables of one Version refer to, and says
-// how much of each file is still in use. It follows from the tables alone.
+// how much of each file is still in use.
 //
 // A record is *live* while a table refers to it, and *dead* from then on. A
 // file without a live record is not in the set.
@@ -11,6 +11,7 @@
 #define LISSOM_DB_DATA_FILES_BLOB_SET_H_
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <vector>
@@ -22,6 +23,10 @@
 
 namespace lissom {
 
+// The files that may have deleted values, with the time of the oldest deletion
+// in seconds since 1970. A time of 0 requests an immediate erasure.
+using BlobDeletions = std::map<uint64_t, uint64_t>;
+
 class BlobSet {
  public:
   struct Entry {
@@ -30,6 +35,7 @@ class BlobSet {
     // Between the steps of a compaction two tables refer to the same records,
     // and these count twice.
     uint64_t live_bytes = 0;
+    uint64_t deletion_time = kNoDeletion;  // See BlobDeletions.
 
     uint64_t dead_bytes() const {
       const uint64_t records = file->info().size - kBlobHeaderBytes;
@@ -48,7 +54,8 @@ class BlobSet {
   // two tables describe one file differently. Cost: the files of the set, and
   // the uses of these tables.
   absl::StatusOr<BlobSet> With(const std::shared_ptr<const TableSource>& source,
-                               Tables removed, Tables added) const;
+                               Tables removed, Tables added,
+                               const BlobDeletions* deletions = nullptr) const;
 
   bool empty() const { return files_.empty(); }
   const std::vector<Entry>& files() const { return files_; }  // By number.
@@ -57,6 +64,7 @@ class BlobSet {
   uint64_t file_bytes() const { return file_bytes_; }
   uint64_t live_bytes() const { return live_bytes_; }
   uint64_t dead_bytes() const { return dead_bytes_; }
+  uint64_t oldest_deletion() const { return oldest_deletion_; }
   // The number and the size of the automatic files.
   uint64_t automatic_files() const { return automatic_files_; }
   uint64_t automatic_bytes() const { return automatic_bytes_; }
@@ -80,6 +88,7 @@ class BlobSet {
   uint64_t file_bytes_ = 0;
   uint64_t live_bytes_ = 0;
   uint64_t dead_bytes_ = 0;
+  uint64_t oldest_deletion_ = kNoDeletion;
   uint64_t automatic_files_ = 0;
   uint64_t automatic_bytes_ = 0;
 };

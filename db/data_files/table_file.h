@@ -42,6 +42,7 @@ struct Cover {
 };
 
 inline constexpr uint64_t kHiddenByRangeDelete = 1000;
+inline constexpr uint64_t kNoDeletion = UINT64_MAX;
 
 // How much values in blob files add to the weight of a table. If they added
 // nothing, a few tiny tables would stand for all data, and each compaction
@@ -61,6 +62,14 @@ struct FilledBlocks {
   friend bool operator==(const FilledBlocks&, const FilledBlocks&) {
     return true;
   }
+};
+
+// What must be erased as soon as no snapshot keeps it. 0: nothing.
+struct Erasure {
+  SequenceNumber sequence = 0;  // What was deleted or overwritten up to it.
+  uint64_t snapshots = 0;       // How many snapshots were older than that.
+  ExpiryTime expiry = 0;        // The values that had expired by this time.
+  friend bool operator==(const Erasure&, const Erasure&) = default;
 };
 
 struct TableMetadata {
@@ -110,6 +119,8 @@ struct TableMetadata {
   // With old versions or deletes: how many snapshots were before
   // largest_sequence when a compaction wrote the table. 0: none, or unknown.
   uint64_t older_snapshots = 0;
+  Erasure erasure = {};
+  uint64_t deletion_time = 0;  // Set by compactions. 0: creation_time.
   // The start of the file that is no longer a part of the table
   // (db/compaction/table_trim.h). With any, `entries` is still exact, but the
   // other counts are estimates.
@@ -129,6 +140,12 @@ struct TableMetadata {
   // known, and kHiddenByRangeDelete stands for it.
   uint64_t Hides() const {
     return tombstones + kHiddenByRangeDelete * range_deletes;
+  }
+
+  // When its oldest tombstone or range delete was flushed, or kNoDeletion.
+  uint64_t DeletionTime() const {
+    const uint64_t time = deletion_time != 0 ? deletion_time : creation_time;
+    return Hides() > 0 && time != 0 ? time : kNoDeletion;
   }
 
   // The size by which levels become due and tables end (BlobWeight).
