@@ -76,6 +76,10 @@ absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
     basics_.expired_time = edit.expired_time;
     basics_.expiry_jumps = edit.expiry_jumps;
   }
+  for (const auto& [file, time] : edit.blob_deletions) {
+    uint64_t& known = blob_deletions_.try_emplace(file, time).first->second;
+    known = std::min(known, time);
+  }
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
   LISSOM_RETURN_IF_ERROR(ApplyLogs(edit));
@@ -295,6 +299,7 @@ absl::Status ManifestNumbers::CheckTable(const TableMetadata& table) const {
 ManifestState ManifestNumbers::ToState() const {
   ManifestState state;
   static_cast<ManifestBasics&>(state) = basics_;
+  state.blob_deletions = blob_deletions_;
   for (const auto& [number, log] : common_.logs) state.logs.push_back(log);
   for (const auto& [number, log] : common_.closed_logs) {
     state.closed_logs.push_back(log);
@@ -333,6 +338,7 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   }
   edit.flushed_families = state.flushed_families;
   edit.added = state.tables;
+  edit.blob_deletions = state.blob_deletions;
   // A checkpoint may end before a jump, and uses the later sequences again.
   ExpiredTimes times = {.oldest = state.expired_time};
   for (const ExpiryJump& jump : state.expiry_jumps) {

@@ -54,6 +54,7 @@ struct ManifestState : ManifestBasics {
   // sequences.
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
+  BlobDeletions blob_deletions = {};  // It may name files that are gone.
   // Only ReadManifest sets these: the id of the manifest, where its last valid
   // edit ends (PinState sets that, too), and how many edits it has.
   FileId manifest_id = {};
@@ -150,6 +151,7 @@ class ManifestNumbers {
   std::set<std::string> names_;                       // Of these families.
   // By family. Says nothing of a family once flushed_sequence has reached it.
   std::map<uint32_t, SequenceNumber> flushed_families_;
+  BlobDeletions blob_deletions_;  // Adopt leaves these to the Versions.
 };
 
 // Returns the edit that changes an empty database into `state`.

@@ -138,8 +138,9 @@ absl::Status VersionBuilder::ApplyToBlobs(const RemovedTables& removed,
   for (const VersionEdit::NewTable* const added : changes.added) {
     if (added->table.blob_bytes > 0) begun.push_back(&added->table);
   }
-  if (ended.empty() && begun.empty()) return absl::OkStatus();
-  LISSOM_ASSIGN_OR_RETURN(blobs_, blobs_.With(source_, ended, begun));
+  if (blobs_.empty() && begun.empty()) return absl::OkStatus();
+  LISSOM_ASSIGN_OR_RETURN(
+      blobs_, blobs_.With(source_, ended, begun, changes.blob_deletions));
   return absl::OkStatus();
 }
 
@@ -179,6 +180,10 @@ ManifestState StateOf(const ManifestNumbers& numbers,
                       const FamilyVersions& trees) {
   ManifestState state = numbers.ToState();
   for (const auto& [family, tree] : trees) {
+    for (const BlobSet::Entry& file : tree->blobs().files()) {
+      if (file.deletion_time != kNoDeletion)
+        state.blob_deletions[file.number] = file.deletion_time;
+    }
     for (int n = 0; n < Version::kLevels; ++n) {
       for (const auto& table : tree->level(n)) {
         state.tables.push_back({.level = n, .table = table->meta()});

@@ -42,6 +42,7 @@ struct TableChanges {
   // A partial table may come back with fewer steps, or with other ones. Only a
   // follower sees that, if it has read an edit that never became durable.
   bool may_undo_steps = false;
+  const BlobDeletions* blob_deletions = nullptr;  // Of all families, or null.
 };
 using FamilyChanges = std::map<uint32_t, TableChanges>;
 

@@ -43,6 +43,7 @@ constexpr uint8_t kReservedSequence = Must(17);
 constexpr uint8_t kExpiredTime = Must(19);
 constexpr uint8_t kExpiryJump = Must(20);
 constexpr uint8_t kFirstEmptyLog = May(21);
+constexpr uint8_t kBlobDeletion = May(24);
 
 // The fields of a table. A reader may skip those that only guide compactions,
 // but not those that change what the table contains.
@@ -90,6 +91,10 @@ void ForEachOptionalField(Table& table, Visit visit) {
   visit(May(33), table.has_value_dictionaries);
   visit(Must(34), table.compacted_bytes);
   visit(May(35), table.steps);
+  visit(May(38), table.deletion_time);
+  visit(May(39), table.erasure.sequence);
+  visit(May(40), table.erasure.snapshots);
+  visit(May(41), table.erasure.expiry);
 }
 
 // The fields of a column family.
@@ -421,6 +426,11 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
              fields::Decode(value, &to->expired_time) && to->expired_time != 0;
     case kFirstEmptyLog:
       return fields::Decode(value, &to->first_empty_log);
+    case kBlobDeletion: {
+      std::pair<uint64_t, uint64_t> entry;
+      return fields::Decode(value, &entry.first, &entry.second) &&
+             to->blob_deletions.insert(entry).second;
+    }
     case kExpiryJump:
       return ReadExpiryJump(value, &to->expiry_jumps.emplace_back());
     case kLogCreated:
@@ -509,6 +519,8 @@ std::string VersionEdit::Encode() const {
       AppendField(&out, kRemovedFamilyTable, table.family, level, table.number);
     }
   }
+  for (const auto& [file, time] : blob_deletions)
+    AppendField(&out, kBlobDeletion, file, time);
   std::string value;  // All tables share its memory.
   for (const NewTable& table : added) {
     value.clear();

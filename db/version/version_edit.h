@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "db/data_files/table_file.h"
+#include "db/data_files/blob_set.h"
 #include "db/version/expired_times.h"
 #include "db/version/feature.h"
 
@@ -114,6 +114,7 @@ struct VersionEdit {
   std::vector<FlushedFamily> flushed_families;
   std::vector<RemovedTable> removed;
   std::vector<NewTable> added;
+  BlobDeletions blob_deletions;  // The earliest time of all edits counts.
   // The latest time by which something was taken for expired. The largest
   // time of all edits counts. 0: this edit says nothing of it.
   ExpiryTime expired_time = 0;

@@ -64,6 +64,8 @@ absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
   for (const VersionEdit::Family& family : step.edit.families) {
     if (!step.trees.contains(family.id)) changes.try_emplace(family.id);
   }
+  for (auto& [family, its] : changes)
+    its.blob_deletions = &step.edit.blob_deletions;
   LISSOM_RETURN_IF_ERROR(step.numbers.Apply(step.edit));
   for (const uint32_t family : step.edit.dropped_families) {
     step.trees.erase(family);

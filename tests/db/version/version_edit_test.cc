@@ -80,6 +80,10 @@ TableMetadata RandomTable(Random& random) {
   if (random.OneIn(4)) table.old_version_bytes = RandomNumber(random);
   if (random.OneIn(4)) table.unfiltered_sequence = RandomNumber(random);
   if (random.OneIn(4)) table.older_snapshots = RandomNumber(random);
+  if (random.OneIn(4)) table.deletion_time = RandomNumber(random);
+  if (random.OneIn(4)) table.erasure.sequence = RandomNumber(random);
+  if (random.OneIn(4)) table.erasure.snapshots = RandomNumber(random);
+  if (random.OneIn(4)) table.erasure.expiry = RandomNumber(random);
   table.has_value_dictionaries = random.OneIn(4);
   if (random.OneIn(4)) table.range_deletes = RandomNumber(random);
   if (random.OneIn(4)) table.range_delete_bytes = RandomNumber(random);
@@ -151,6 +155,8 @@ VersionEdit RandomEdit(Random& random) {
                             .number = RandomFileNumber(random),
                             .family = RandomFamily(random)});
   }
+  while (random.OneIn(3))
+    edit.blob_deletions[RandomFileNumber(random)] = RandomNumber(random);
   while (!random.OneIn(3)) {
     edit.added.push_back(
         {.level = RandomLevel(random), .table = RandomTable(random)});
