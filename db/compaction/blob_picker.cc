@@ -156,19 +156,25 @@ std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
   return files;
 }
 
-// A `ttl` promises that deleted values leave the disk. So if not all values can
-// return at once, the files that may have deleted data are emptied in groups
-// that fit, although each group rewrites most tables again.
-std::vector<uint64_t> FilesThatTtlEmpties(const PlanSearch& search) {
+// Returns files whose deleted values must leave the disk, as many as fit. The
+// same tables refer to many files, so a file that is due takes those along that
+// have waited half their time. With a `ttl`, no automatic file waits.
+std::vector<uint64_t> FilesToErase(const PlanSearch& search) {
   const BlobSet& blobs = search.version().blobs();
-  if (blobs.automatic_files() == 0 ||
-      search.options().ttl <= absl::ZeroDuration()) {
-    return {};
-  }
+  const ColumnFamilyOptions& options = search.options();
+  const absl::Time now = search.conditions.wall;
+  const bool has_ttl =
+      blobs.automatic_files() > 0 && options.ttl > absl::ZeroDuration();
+  const bool is_due = ErasureDueAt(options, blobs.oldest_deletion()) <= now;
+  if (!has_ttl && !is_due) return {};
+  const absl::Time until = is_due ? now + options.max_tombstone_age / 2 : now;
   std::set<uint64_t> kept = StuckFiles(search);
   for (const BlobSet::Entry& entry : blobs.files()) {
-    if (!entry.file->info().is_automatic() || !entry.may_have_remains())
+    if (!(has_ttl && entry.file->info().is_automatic() &&
+          entry.may_have_remains()) &&
+        ErasureDueAt(options, entry.deletion_time) > until) {
       kept.insert(entry.number);
+    }
   }
   return DeadestFiles(search.version(), /*least_ratio=*/-1,
                       /*enough=*/UINT64_MAX, search.space, kept);
@@ -187,7 +193,8 @@ bool IsBlobGarbageUrgent(const PlanSearch& search) {
 MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
   std::vector<uint64_t> files = ReturningFiles(search);
-  if (files.empty()) files = FilesThatTtlEmpties(search);
+  const auto erased = files.empty() ? FilesToErase(search) : decltype(files)();
+  if (files.empty()) files = erased;
   if (files.empty()) files = FilesWithGarbage(search);
   // Take a table of the first file, so that this one is freed first.
   std::set<uint64_t> tried;
@@ -198,8 +205,10 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
             !tried.insert(table->meta().number).second) {
           continue;
         }
-        MaybePlan plan = search.ForTable(CompactionPlan::Reason::kBlobGarbage,
-                                         n, table, /*goes_down=*/false);
+        using enum CompactionPlan::Reason;
+        MaybePlan plan =
+            search.ForTable(erased.empty() ? kBlobGarbage : kErasure, n, table,
+                            /*goes_down=*/false);
         if (!plan.has_value()) continue;
         plan->emptied_blob_files = files;
         std::ranges::sort(plan->emptied_blob_files);

@@ -207,9 +207,9 @@ absl::Status CheckPlan(const CompactionPlan& plan) {
 
 std::string_view ReasonName(CompactionPlan::Reason reason) {
   constexpr std::string_view kNames[] = {
-      "level0-count", "level-size",   "tombstones", "age",
-      "small-tables", "manual",       "space",      "range-delete",
-      "expiry",       "blob-garbage", "filter",     "reads"};
+      "level0-count", "level-size", "tombstones",   "age",    "small-tables",
+      "manual",       "space",      "range-delete", "expiry", "blob-garbage",
+      "filter",       "reads",      "erasure"};
   return kNames[static_cast<size_t>(reason)];
 }
 

@@ -69,6 +69,7 @@ struct CompactionPlan {
     kBlobGarbage,  // The tables refer to blob files that are mostly dead.
     kFilter,       // Snapshots that kept values from the filter are gone.
     kReads,        // Reads have lost much time on this extra sorted run.
+    kErasure,      // Deleted data must leave the disk now.
   };
 
   std::shared_ptr<const Version> version;
@@ -124,6 +125,7 @@ struct CompactionPlan {
   bool keeps_values_apart = false;
   // Any value may move, so that a new table refers to few blob files.
   bool limits_blob_files = false;
+  Erasure erasure;  // What its call of CompactRange must erase.
 
   bool stays_in_level() const { return start_level == output_level; }
   bool moves() const { return kind == Kind::kMove; }

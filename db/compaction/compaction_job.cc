@@ -1,6 +1,7 @@
 #include "db/compaction/compaction_job.h"
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 #include <string_view>
@@ -109,7 +110,8 @@ bool IsBottommost(const CompactionPlan& plan) {
 
 CompactionAim AimOf(const CompactionPlan& plan) {
   using Reason = CompactionPlan::Reason;
-  if (plan.reason == Reason::kAge) return CompactionAim::kNoRemains;
+  if (plan.reason == Reason::kAge || plan.reason == Reason::kErasure)
+    return CompactionAim::kNoRemains;
   if (plan.reason == Reason::kSpace || plan.has_little_space)
     return CompactionAim::kNoGrowth;
   // Only the plans of CompactRange can be cancelled.
@@ -144,8 +146,13 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   const bool starts_anew = plan.output_level == Version::kLevels - 1 &&
                            input.options.compaction_filter_factory != nullptr &&
                            input.options.ttl > absl::ZeroDuration();
+  options.packing =
+      PackingOfCompaction(deps, input.options, plan.output_level, AimOf(plan));
   for (const auto& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
+    // A shared dictionary would spread the values that await their erasure.
+    if (meta.erasure != Erasure() && options.packing.has_value())
+      options.packing->known = nullptr;
     // A table with old entries is old, even if it also has new ones.
     if (!starts_anew && meta.creation_time != 0 &&
         (options.creation_time == 0 ||
@@ -174,8 +181,6 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   options.fill_indexes =
       WantsIndexesCached(deps.source, plan.version->TableBytes());
-  options.packing =
-      PackingOfCompaction(deps, input.options, plan.output_level, AimOf(plan));
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,
@@ -187,6 +192,45 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
     options.grandparents.clear();
   }
   return options;
+}
+
+// Sets result.has_erased, and notes the blob files that may have deleted data.
+void NoteDroppedValues(const CompactionInput& input, CompactionResult& result) {
+  const CompactionPlan& plan = input.plan;
+  VersionEdit& edit = result.edit;
+  uint64_t oldest = kNoDeletion;
+  uint64_t first = kNoDeletion;  // Of the tombstones in their first compaction.
+  std::map<uint64_t, uint64_t> dropped;  // Bytes, by blob file.
+  for (const TablePtr& table : plan.tables()) {
+    const TableMetadata& meta = table->meta();
+    const auto number = &VersionEdit::RemovedTable::number;
+    if (std::ranges::count(edit.removed, meta.number, number) == 0) continue;
+    const Erasure& kept = meta.erasure;
+    result.has_erased |=
+        SnapshotsBefore(kept.sequence, input.snapshots) < kept.snapshots ||
+        (kept.expiry != 0 && meta.first_expiry <= input.expired_by);
+    oldest = std::min(oldest, result.has_erased ? 0 : meta.DeletionTime());
+    if (meta.deletion_time == 0) first = std::min(first, meta.DeletionTime());
+    for (const auto& [file, bytes] : meta.blob_files)
+      dropped[file.number] += bytes;
+  }
+  for (int n = 0; plan.removes() && n <= plan.start_level; ++n) {
+    for (const TablePtr& table : plan.version->range_delete_tables(n))
+      oldest = std::min(oldest, table->meta().DeletionTime());
+  }
+  for (const auto& [level, table] : edit.added) {
+    for (const auto& use : table.blob_files)
+      dropped[use.file.number] -= use.bytes;
+  }
+  for (const BlobSet::Entry& entry : plan.version->blobs().files()) {
+    // Nothing says which small values an adopted WAL has, so any may be
+    // deleted.
+    const bool has_small = entry.file->info().bytes_without_remains() == 0;
+    const bool has_lost =
+        dropped.contains(entry.number) && dropped[entry.number] > 0;
+    const uint64_t time = has_lost ? oldest : has_small ? first : kNoDeletion;
+    if (time < entry.deletion_time) edit.blob_deletions[entry.number] = time;
+  }
 }
 
 // Keeps the values from the user's filter that MayHaveCopy, and all values once
@@ -416,9 +460,11 @@ class Merge {
                            " does not begin after the part before it"));
         }
         NoteSnapshots(table);
+        InheritErasure(table);
         added.insert(at, {plan_.output_level, std::move(table)});
       }
     }
+    NoteDroppedValues(input_, result);
     if (result.outputs > 0) {
       LISSOM_RETURN_IF_ERROR(
           deps_.source.file_system->SyncDirectory(deps_.source.directory));
@@ -456,6 +502,29 @@ class Merge {
       table.unfiltered_sequence =
           plan_.inputs.front()->meta().unfiltered_sequence;
     }
+  }
+
+  // Old tombstones that only snapshots keep become an Erasure. Otherwise they
+  // would pass their age on to all later tombstones of the table.
+  void InheritErasure(TableMetadata& table) const {
+    const absl::Time now = deps_.now ? deps_.now() : absl::UnixEpoch();
+    auto time = static_cast<uint64_t>(std::max(ToUnixSeconds(now), int64_t{0}));
+    Erasure all = plan_.erasure;
+    for (const TablePtr& input : plan_.tables()) {
+      const TableMetadata& from = input->meta();
+      if (!SharesKeys(deps_.source.order, SpanOf(from), SpanOf(table)))
+        continue;
+      all.sequence = std::max(all.sequence, from.erasure.sequence);
+      all.expiry = std::max(all.expiry, from.erasure.expiry);
+      if (ErasureDueAt(input_.options, from.DeletionTime()) <= now &&
+          IsBottommost(plan_)) {
+        all.sequence = std::max(all.sequence, from.largest_sequence);
+      } else {
+        time = std::min(time, from.DeletionTime());
+      }
+    }
+    table.deletion_time = table.Hides() > 0 ? time : 0;
+    table.erasure = KeptIn(table, all, input_.snapshots, input_.expired_by);
   }
 
   // Null: all values are kept.
@@ -564,6 +633,7 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
           {plan.start_level, meta.number, meta.family});
       if (plan.moves()) result.edit.added.push_back({plan.output_level, meta});
     }
+    if (plan.removes()) NoteDroppedValues(input, result);
     result.outputs = result.edit.added.size();
     return result;
   }

@@ -64,7 +64,7 @@ struct CompactionInput {
 };
 
 struct CompactionResult {
-  VersionEdit edit;     // Only removed and added tables.
+  VersionEdit edit;     // Only tables and blob_deletions.
   OutputCounts counts;  // All 0 if the plan is only an edit.
   uint64_t read_bytes = 0;
   // The first elements of edit.added are new in their level. The others are
@@ -72,6 +72,7 @@ struct CompactionResult {
   size_t outputs = 0;
   // The first key that is not merged yet. nullopt: the plan is finished.
   std::optional<std::string> end = std::nullopt;
+  bool has_erased = false;  // A snapshot of an input's Erasure had ended.
 };
 
 // Returns the common sequence (db/history/raised_sequences.h) of the plan: no

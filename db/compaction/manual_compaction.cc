@@ -129,8 +129,11 @@ Version::Level ManualCompaction::Rest(const Version& version) const {
 
 bool ManualCompaction::NeedsRewrite(const Version& version,
                                     const TableMetadata& table) const {
+  const Erasure kept =
+      KeptIn(table, request_.erasure, request_.snapshots, request_.expired_by);
   // A shared dictionary may have phrases of deleted values from any table.
-  if (table.has_value_dictionaries ||
+  if (table.has_value_dictionaries || kept.sequence > table.erasure.sequence ||
+      kept.expiry > table.erasure.expiry ||
       (request_.rewrite_last_level && table.number <= largest_number_) ||
       (table.first_expiry != 0 && table.first_expiry <= request_.expired_by)) {
     return true;
@@ -172,6 +175,7 @@ MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
   }
   plan.emptied_blob_files = request_.emptied_blob_files;
   plan.keeps_values_apart = request_.keeps_values_apart;
+  plan.erasure = request_.erasure;
   return plan;
 }
 

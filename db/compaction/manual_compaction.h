@@ -12,8 +12,8 @@
 //               last key that they had when it began.
 //   rewrite     Tables of the deepest level are written again in their level:
 //               those with expired values, with dictionaries of packed values,
-//               or with entries that they kept for released snapshots and, if
-//               that was requested, all that are older than the request.
+//               with entries kept for released snapshots, or without an Erasure
+//               that they need; on request, all that are older than it.
 //   join        Neighbours in the deepest level that are much smaller than a
 //               table should be are merged into one table.
 // A request with Request::only has a rewrite stage for each level instead.
@@ -71,9 +71,10 @@ class ManualCompaction {
     // If set, it only rewrites the tables for which this returns true, each in
     // its level. Those of level 0 go down.
     std::function<bool(const TableMetadata&)> only = nullptr;
-    // These two are as in CompactionPlan.
+    // These three are as in CompactionPlan.
     std::vector<uint64_t> emptied_blob_files = {};
     bool keeps_values_apart = false;
+    Erasure erasure = {};
   };
   ManualCompaction(Request request, uint64_t after_plan)
       : request_(std::move(request)),

@@ -166,6 +166,12 @@ void LimitSmallTables(const PlanSearch& search, CompactionPlan& plan);
 size_t SnapshotsBefore(SequenceNumber sequence,
                        std::span<const SequenceNumber> snapshots);
 
+// Returns when the data must be erased that was deleted at `time`.
+absl::Time ErasureDueAt(const ColumnFamilyOptions& options, uint64_t time);
+// Returns the part of `wanted` that these readers make the table keep.
+Erasure KeptIn(const TableMetadata& table, Erasure wanted,
+               std::span<const SequenceNumber> snapshots, ExpiryTime expired);
+
 // Adds shortcuts (shortcuts.cc) if they will probably save work, and raises the
 // budget by their tables. The plan stays free, and its budget stays within
 // `target_budget`. Cost: it sorts the tables that the plan overlaps in two

@@ -129,7 +129,8 @@ struct Garbage {
   // Otherwise the table is rewritten in its level.
   bool GoesDown() const {
     return reason == Reason::kTombstones || reason == Reason::kRangeDelete ||
-           reason == Reason::kAge || urgency == kIfCheap;
+           reason == Reason::kAge || reason == Reason::kErasure ||
+           urgency == kIfCheap;
   }
 };
 
@@ -138,6 +139,9 @@ struct Garbage {
 struct GarbageSearch {
   // With `takes_overwrites`, any table above the last level may be a candidate.
   void Run(bool takes_overwrites) {
+    // CollectBlobGarbage empties these files, as soon as it has the space.
+    if (HasCome(ErasureDueAt(options, version.blobs().oldest_deletion())))
+      LookAgainAfter(kSnapshotPoll);
     for (int n = 0; n <= kLastLevel; ++n) {
       const LevelSummary& level = version.summary(n);
       const bool is_cheap = takes_overwrites && n < kLastLevel;
@@ -187,6 +191,10 @@ struct GarbageSearch {
         AllSee(meta)) {
       add(Reason::kSpace, kOptional);
     }
+    if (!conditions.interrupts && MustErase(level, meta)) {
+      found.push_back({level, table, Reason::kErasure, kOptional, -1. * level});
+      LookAgainAfter(kSnapshotPoll);  // In case it does not fit on the disk.
+    }
     // While writes wait for space, one expired value, one version that was kept
     // for a snapshot, or one tombstone is enough.
     if (!conditions.space.writes_wait) return;
@@ -204,6 +212,27 @@ struct GarbageSearch {
                (level < kLastLevel || conditions.AllSee(meta))) {
       add(Reason::kTombstones, kOptional);
     }
+  }
+
+  // Old tombstones go down until only snapshots can keep them.
+  bool MustErase(int level, const TableMetadata& table) {
+    const Erasure& kept = table.erasure;
+    if (kept.expiry != 0) LookAgainAfter(kSnapshotPoll);
+    return (kept.expiry != 0 && kept.expiry <= conditions.expired_by) ||
+           (kept.sequence != 0 && HaveEnded(kept.snapshots, kept.sequence)) ||
+           (HasCome(ErasureDueAt(options, table.DeletionTime())) &&
+            (level == 0 || version.OverlapsBelow(level + 1, SpanOf(table)) ||
+             HaveEnded(table.older_snapshots, table.largest_sequence)));
+  }
+
+  // Have 25% of the `count` snapshots before `sequence` ended? A rewrite after
+  // each of them would make the cost grow with their number.
+  bool HaveEnded(uint64_t count, SequenceNumber sequence) {
+    const size_t left = SnapshotsBefore(sequence, conditions.snapshots);
+    if (4 * left <= 3 * count) return true;
+    again.snapshot = std::min(again.snapshot, sequence);
+    if (left > 1) LookAgainAfter(kSnapshotPoll);
+    return false;
   }
 
   // A table whose entries are older than `ttl` goes down until they are in the
@@ -265,8 +294,8 @@ uint64_t TenthOfSpace(const Version& version, const CompactionSpace& space) {
 
 // The table that reclaims the most for each byte written comes first. Of equal
 // ones the deepest comes first, because its expired values need no tombstones,
-// and then the oldest file. Tables that are only due for their age come last,
-// the oldest first.
+// and then the oldest file. Erasures follow, from the top, so that they rewrite
+// deep tables once. Tables that are only due for `ttl` come last, oldest first.
 //
 // The shorter the disk space is, the less a plan has to free. After the last
 // such plan, all entries that may hide others are in the last level.
@@ -276,6 +305,7 @@ MaybePlan ReclaimGarbage(const PlanSearch& search) {
   GarbageSearch all = {search.version(), search.options(), search.conditions};
   all.Run(/*takes_overwrites=*/shortage > 0 || search.Level0IsStuck());
   for (Garbage& each : all.found) {
+    if (each.reason == Reason::kErasure) continue;
     each.rank =
         each.reason == Reason::kAge
             ? -static_cast<double>(each.table->meta().creation_time)
@@ -386,6 +416,25 @@ PickAgain WhenToPickAgain(const Version& version,
     }
   }
   return all.again;
+}
+
+absl::Time ErasureDueAt(const ColumnFamilyOptions& options, uint64_t time) {
+  if (time == 0) return absl::UnixEpoch();
+  if (time > INT64_MAX || options.max_tombstone_age == absl::ZeroDuration())
+    return absl::InfiniteFuture();
+  return absl::UnixEpoch() + absl::Seconds(time) + options.max_tombstone_age;
+}
+
+Erasure KeptIn(const TableMetadata& table, Erasure wanted,
+               std::span<const SequenceNumber> snapshots, ExpiryTime expired) {
+  const auto sequence = std::min(wanted.sequence, table.largest_sequence);
+  const size_t older = SnapshotsBefore(sequence, snapshots);
+  const ExpiryTime expiry = std::min(wanted.expiry, table.last_expiry);
+  Erasure kept;
+  if (older > 0 && table.old_version_bytes + table.Hides() > 0)
+    kept = {.sequence = sequence, .snapshots = older};
+  if (expiry >= table.first_expiry && expiry > expired) kept.expiry = expiry;
+  return kept;
 }
 
 size_t SnapshotsBefore(SequenceNumber sequence,

@@ -278,6 +278,10 @@ class CompactionManager::Run {
       step = rest;
       LISSOM_ASSIGN_OR_RETURN(result, RunAndInstall(step, /*is_minimal=*/true));
     }
+    if (result.has_erased) {
+      const DbState::Editing editing(deps_.state, StallCause::kManifest);
+      deps_.LatchIfFailed(deps_.versions.ForgetRemovedKeys()).IgnoreError();
+    }
     Quietly([&] {
       if (step.is_only_an_edit()) return;
       MoveHotBlocks(*step.version, result.edit, *family_->keyspace().version(),

@@ -49,17 +49,19 @@ struct RangeCompaction {
     const FamilyDictionaries::Retirement retirement(
         DictionariesOf(keyspace_.source()));
     LISSOM_RETURN_IF_ERROR(flush(is_thorough()));
-    const SequenceNumber old_through =
-        deps_.writes.visible().load(std::memory_order_acquire);
+    const Erasure erasure = {
+        .sequence = deps_.writes.visible().load(std::memory_order_acquire),
+        .expiry = deps_.snapshots.eras().clock().Now()};
     // The running plans may still put a retired dictionary into any table.
     LISSOM_RETURN_IF_ERROR(
         Compact({.begin = begin_,
                  .end = end_,
                  .rewrite_last_level = options_.rewrite_last_level,
                  .waits_for_plans =
-                     keyspace_.source().open_tables->dictionary_bytes() != 0}));
+                     keyspace_.source().open_tables->dictionary_bytes() != 0,
+                 .erasure = erasure}));
     if (is_thorough() && (begin_.has_value() || end_.has_value()))
-      LISSOM_RETURN_IF_ERROR(DropRangeDeletes(old_through));
+      LISSOM_RETURN_IF_ERROR(DropRangeDeletes(erasure));
     LISSOM_RETURN_IF_ERROR(EmptyAutomaticFiles());
     LISSOM_RETURN_IF_ERROR(
         EmptyBlobFiles(RequestedFilesToEmpty(), is_thorough()));
@@ -78,17 +80,17 @@ struct RangeCompaction {
 
   // A range delete stays as long as it overlaps a deeper table, even outside
   // the range. One of its bounds may be a deleted key of the range.
-  absl::Status DropRangeDeletes(SequenceNumber old_through) {
+  absl::Status DropRangeDeletes(const Erasure& erasure) {
     const KeyOrder& order = keyspace_.order();
     const auto may_have_bound = [&](const TableMetadata& table) {
       return table.range_deletes > 0 &&
-             table.smallest_sequence <= old_through &&
+             table.smallest_sequence <= erasure.sequence &&
              (!begin_.has_value() ||
               order.CompareUser(*begin_, table.largest.user_key) <= 0) &&
              (!end_.has_value() ||
               order.CompareUser(table.smallest.user_key, *end_) <= 0);
     };
-    ManualCompaction::Request request;
+    ManualCompaction::Request request = {.erasure = erasure};
     {
       const BorrowedVersion version(deps_.cleaner, keyspace_);
       const Version::Level tables = TablesWhere(*version, may_have_bound);

@@ -278,6 +278,7 @@ std::vector<OptionField> FieldsOfFamily(ColumnFamilyOptions& options) {
       {"hard_pending_compaction_bytes_limit",
        &o.hard_pending_compaction_bytes_limit, kTunable},
       {"ttl", &o.ttl, kTunable},
+      {"max_tombstone_age", &o.max_tombstone_age, kTunable},
       {"min_blob_size", OptionField::OrAuto<size_t>{&o.min_blob_size},
        kTunable},
       {"adaptive_compaction", &o.adaptive_compaction, kTunable},

@@ -260,6 +260,9 @@ absl::Status Options::Validate() const {
              "max_subcompactions", "must be 1 to 64");
   faults.Add(ttl >= absl::ZeroDuration() && ttl < absl::InfiniteDuration(),
              "ttl", "must not be negative or infinite");
+  faults.Add(max_tombstone_age >= absl::ZeroDuration() &&
+                 max_tombstone_age < absl::InfiniteDuration(),
+             "max_tombstone_age", "must not be negative or infinite");
   CheckFeatures(*this, faults);
   CheckFileOptions(*this, faults);
   faults.Add(!column_families.contains("default"), "column_families",

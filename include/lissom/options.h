@@ -504,6 +504,10 @@ struct ColumnFamilyOptions {
   // expire; see expire_after for that. Zero disables it.
   absl::Duration ttl = absl::ZeroDuration();
 
+  // A delete or range delete that was flushed this long ago is compacted, which
+  // removes the deleted values from SSTables and blob files. Zero disables it.
+  absl::Duration max_tombstone_age = absl::Hours(30 * 24);
+
   // Do not start compactions automatically; CompactRange still works. Set this
   // with DB::SetOptions to pause compactions.
   bool disable_auto_compactions = false;

@@ -87,6 +87,9 @@ TEST_F(DueLater, TombstonesThatASnapshotKeptGoWithIt) {
   second.reset();
   RunDue();
   EXPECT_EQ(TablesAt(6), 0u);
+  // The timers for the tombstones fire once more, and are not set again.
+  clock_->Advance(absl::Minutes(1));
+  RunDue();
   EXPECT_EQ(executor_->timers(), 0u);
 }
 

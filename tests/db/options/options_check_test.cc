@@ -453,6 +453,19 @@ TEST(OptionsCheck, Ttl) {
       "ttl must not be negative or infinite");
 }
 
+TEST(OptionsCheck, MaxTombstoneAge) {
+  ExpectTaken({{"off", [](Options& o) { o.max_tombstone_age = {}; }},
+               {"long", [](Options& o) {
+                  o.max_tombstone_age = absl::Hours(1 << 20);
+                }}});
+  ExpectRefused(
+      {{"negative",
+        [](Options& o) { o.max_tombstone_age = -absl::Seconds(1); }},
+       {"infinite",
+        [](Options& o) { o.max_tombstone_age = absl::InfiniteDuration(); }}},
+      "max_tombstone_age must not be negative or infinite");
+}
+
 TEST(OptionsCheck, NamesEveryFaultInTheOrderOfTheFields) {
   ExpectRefused({{"four",
                   [](Options& o) {

@@ -59,6 +59,7 @@ level0_stop_writes_trigger = 19
 soft_pending_compaction_bytes_limit = 20 PiB
 hard_pending_compaction_bytes_limit = 21 PiB
 ttl = 22h0.5s
+max_tombstone_age = 25h
 min_blob_size = 24 KiB
 adaptive_compaction = false
 disable_auto_compactions = true
@@ -102,6 +103,7 @@ TEST(OptionsText, EachNameSetsItsOwnField) {
         o.level0_stop_writes_trigger == 19,
         o.soft_pending_compaction_bytes_limit == uint64_t{20} << 50,
         o.ttl == absl::Hours(22) + absl::Milliseconds(500),
+        o.max_tombstone_age == absl::Hours(25),
         o.min_blob_size == 24 << 10,
         !o.adaptive_compaction,
         o.disable_auto_compactions,
