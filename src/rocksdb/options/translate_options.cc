@@ -159,6 +159,7 @@ void TranslateCompactions(const rocksdb_options_t& given,
                                  kDefaults.max_bytes_for_level_multiplier &&
                              IsVariableOn(kIdleVariable, /*by_default=*/true));
   options.ttl = AgeForCompaction(given);
+  if (given.ttl == 0) options.max_tombstone_age = absl::ZeroDuration();
   options.disable_auto_compactions = given.disable_auto_compactions != 0;
 }
 

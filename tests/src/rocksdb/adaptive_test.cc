@@ -62,6 +62,20 @@ TEST_F(CAdaptive, AProgramThatChoosesAShapeGetsFixedTargets) {
   }
 }
 
+TEST_F(CAdaptive, OldTombstonesAreCompactedUnlessTheTtlIsZero) {
+  const auto age = [this] { return db_->db->GetOptions()->max_tombstone_age; };
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(age(), absl::Hours(30 * 24));
+  EXPECT_EQ(db_->db->GetOptions()->ttl, absl::ZeroDuration());
+  const char* const name = "ttl";
+  const char* const value = "0";
+  ASSERT_EQ(ErrorOf(rocksdb_set_options, db_, 1, &name, &value), "");
+  EXPECT_EQ(age(), absl::ZeroDuration());
+  rocksdb_options_set_ttl(options_, 0);
+  ASSERT_EQ(Open(), "");
+  EXPECT_EQ(age(), absl::ZeroDuration());
+}
+
 TEST_F(CAdaptive, AVariableOverridesTheChoice) {
   constexpr const char* kName = "LISSOM_ROCKSDB_ADAPTIVE_COMPACTION";
   for (const char* const name : {kName, "LISSOM_ROCKSDB_COMPACT_WHEN_IDLE"}) {
