@@ -11,7 +11,8 @@
 //   range of every thorough call.
 //
 // A snapshot holds what it sees, and everything that has changed since it was
-// taken. The operands of a value count as live until the value is replaced.
+// taken. What it has kept from a call must be erased after its release. The
+// operands of a value count as live until the value is replaced.
 //
 // Thread-compatible.
 #ifndef LISSOM_TESTS_ENGINE_ERASURE_LEDGER_H_
@@ -75,28 +76,50 @@ class ErasureLedger {
     }
   }
 
-  // The call has returned OK. `horizon` is the model's sequence when the call
-  // began, or that of the oldest snapshot.
-  void NoteCall(const RangeCall& call, uint64_t horizon) {
+  // The call has returned OK. `start` is the model's sequence when the call
+  // began. `horizon` is that of the oldest snapshot, or else `start`.
+  void NoteCall(const RangeCall& call, uint64_t start, uint64_t horizon) {
     const KeyOrder before = model_.order(call.family);
+    Storages left;
+    if (!call.IsThorough()) {
+      left.set().reset(Bit(Storage::kTable));
+      left.reset(Bit(Storage::kCopiedFile)).reset(Bit(Storage::kAdoptedWal));
+    }
     std::unordered_set<Secret> erased_everywhere;
     for (auto& [key, copies] : CopiesIn(call.family)) {
       if (call.begin.has_value() && before(key, *call.begin)) continue;
-      const auto sources = model_.SourcesOf(call.family, key, horizon);
+      const auto seen = model_.SourcesOf(call.family, key, horizon);
+      const auto current = model_.SourcesOf(call.family, key, start);
       for (Copy& copy : copies) {
-        if (copy.write > horizon || IsLive(copy, sources) ||
-            (call.end.has_value() && before(*call.end, copy.last))) {
-          continue;
-        }
-        copy.allowed.reset(Bit(Storage::kTable));
-        copy.allowed.reset(Bit(Storage::kCopiedFile));
-        copy.allowed.reset(Bit(Storage::kAdoptedWal));
-        if (!call.IsThorough()) continue;
-        copy.allowed.reset();
-        erased_everywhere.insert(copy.secret);
+        if (call.end.has_value() && before(*call.end, copy.last)) continue;
+        if (copy.write <= start && !IsLive(copy, current))
+          copy.after_release &= left;
+        if (copy.write > horizon || IsLive(copy, seen)) continue;
+        copy.allowed &= left;
+        if (call.IsThorough()) erased_everywhere.insert(copy.secret);
       }
     }
     Recount(erased_everywhere);
+  }
+
+  // All snapshots have ended, and the background work has finished since.
+  void NoteRelease() {
+    for (auto& [family, keys] : copies_) {
+      for (auto& [key, copies] : keys) {
+        for (Copy& copy : copies) copy.allowed &= copy.after_release;
+      }
+    }
+    Recount({});
+  }
+
+  // Returns the secrets that no storage may have.
+  std::unordered_set<Secret> Erased() {
+    Recount({});
+    std::unordered_set<Secret> erased;
+    for (const auto& [secret, known] : secrets_) {
+      if (known.allowed.none()) erased.insert(secret);
+    }
+    return erased;
   }
 
   // Returns false if the secret must not be in that storage. Requires: no
@@ -128,6 +151,7 @@ class ErasureLedger {
     std::string last;    // The key, or the end of the range delete.
     uint64_t write = 0;  // The last write that had it.
     Storages allowed = Storages().set();
+    Storages after_release = Storages().set();
   };
   using Copies = std::map<std::string, std::vector<Copy>, KeyOrder>;
 

@@ -41,6 +41,9 @@ class ReadSteps {
     if (pinned_.empty()) return std::nullopt;
     return pinned_.back().sequence;
   }
+  void TakeSnapshot() {
+    pinned_.push_back({db_->GetSnapshot(), model().now()});
+  }
   void ReleaseSnapshots() { pinned_.clear(); }
 
   // The present, or the sequence of one of the snapshots.
@@ -100,7 +103,7 @@ class ReadSteps {
   // Takes or releases a snapshot.
   void SnapshotStep() {
     if (pinned_.size() < 4 && random_.OneIn(2)) {
-      pinned_.push_back({db_->GetSnapshot(), model().now()});
+      TakeSnapshot();
     } else if (!pinned_.empty()) {
       pinned_.erase(pinned_.begin() +
                     static_cast<ptrdiff_t>(random_.Uniform(pinned_.size())));

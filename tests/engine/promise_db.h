@@ -1,6 +1,7 @@
 // PromiseDb is the ComparedDb of promises_test. It sets only the options that a
 // program must set, and after each CompactRange it searches the files for what
-// must have been erased.
+// must have been erased. It does the same after the release of snapshots, and
+// for the files of backups after a purge.
 //
 // Everything runs in one thread. A test acts as a second thread by setting a
 // hook, which runs between background tasks and in the middle of compactions.
@@ -12,6 +13,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -26,6 +28,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "gtest/gtest.h"
+#include "lissom/backup.h"
 #include "lissom/db.h"
 #include "lissom/executor.h"
 #include "lissom/testing/memory_file_system.h"
@@ -187,6 +190,9 @@ class PromiseDb final : public ComparedDb {
   uint64_t bytes_put() const { return bytes_put_; }
   // How many occurrences of secrets the calls of CompactRange had to erase.
   const StorageCounts& erasures() const { return erasures_; }
+  // The same for the releases of snapshots, and for the purges of backups.
+  uint64_t late_erasures() const { return late_erasures_; }
+  uint64_t purged_secrets() const { return purged_secrets_; }
 
   // Creates the database and its column families.
   void Create() {
@@ -244,7 +250,7 @@ class PromiseDb final : public ComparedDb {
                     std::function<void()> hook = nullptr) {
     SCOPED_TRACE(call.ToString());
     const Readers readers = readers_();
-    const uint64_t horizon = readers.oldest_snapshot.value_or(model_.now());
+    const uint64_t start = model_.now();
     const SecretSearch::Files& before = search_->SearchAll();
     hook_ = std::move(hook);
     const absl::Status status =
@@ -252,11 +258,53 @@ class PromiseDb final : public ComparedDb {
                           families_[call.family], call.begin, call.end);
     hook_ = nullptr;
     ASSERT_OK(status);
-    ledger_.NoteCall(call, horizon);
+    ledger_.NoteCall(call, start, readers.oldest_snapshot.value_or(start));
     CountErasures(before);
     const SecretSearch::Files& files = search_->SearchAll();
     ExpectErased(files, readers);
     ExpectLiveSecretsFound(files, call.family);
+  }
+
+  // Expects that the calls of CompactRange are finished in the background, in
+  // which their snapshots have ended. `before` are the files from before that.
+  // Requires: there are no readers.
+  void ExpectLateErasures(const SecretSearch::Files& before) {
+    SCOPED_TRACE("after the release of all snapshots");
+    ASSERT_OK(db_->WaitForIdle());
+    ledger_.NoteRelease();
+    for (const auto& [name, file] : before) {
+      for (const Finding& finding : file.findings)
+        if (!ledger_.Allows(finding)) ++late_erasures_;
+    }
+    ExpectErased(search_->SearchAll(), {});
+  }
+  const SecretSearch::Files& SearchFiles() { return search_->SearchAll(); }
+
+  // Creates a backup, and purges all but `keep`. The remaining files must lack
+  // what had been erased before each of the remaining backups.
+  void BackUp(size_t keep) {
+    SCOPED_TRACE(absl::StrCat("a backup, and a purge that keeps ", keep));
+    const std::unique_ptr<BackupEngine> backups = OpenBackups();
+    ASSERT_OK(backups->CreateBackup(*db_));
+    erased_in_backups_.push_back(ledger_.Erased());
+    while (erased_in_backups_.size() > keep) erased_in_backups_.pop_front();
+    purged_secrets_ += ErasedSecretsInBackups().size();
+    ASSERT_OK(backups->PurgeOldBackups(keep));
+    for (const Secret secret : ErasedSecretsInBackups())
+      FAIL() << "a backup still has " << ledger_.Describe(secret);
+    EXPECT_EQ(backups->ListBackups()->size(), erased_in_backups_.size());
+  }
+
+  // Replaces the database by its newest backup. Requires: there are no readers,
+  // and nothing was written since that backup.
+  void Restore() {
+    ASSERT_OK(db_->Close());
+    db_.reset();
+    ASSERT_OK(DB::Destroy(options_, "/db"));
+    const std::unique_ptr<BackupEngine> backups = OpenBackups();
+    ASSERT_OK(backups->RestoreBackup(backups->NewestBackup().value(), "/db"));
+    search_.emplace(files_, "/db", AllComparators());
+    OpenAgain();
   }
 
   // Flushes a family while no compaction runs, as if their threads were busy.
@@ -300,6 +348,30 @@ class PromiseDb final : public ComparedDb {
       options.expire_after = absl::ZeroDuration();
     }
     OpenWith(options);
+  }
+
+  std::unique_ptr<BackupEngine> OpenBackups() {
+    return BackupEngine::Open({.file_system = disk_, .clock = wall_},
+                              "/backups")
+        .value();
+  }
+
+  // Returns those that were erased before each backup of erased_in_backups_.
+  std::vector<Secret> ErasedSecretsInBackups() {
+    std::vector<Secret> found;
+    for (const char* const path : {"/backups", "/backups/backup-tables"}) {
+      SecretSearch search(files_, path, AllComparators());
+      for (const auto& [name, file] : search.SearchAll()) {
+        for (const Finding& finding : file.findings) {
+          const auto lacks = [&](const auto& erased) {
+            return erased.contains(finding.secret);
+          };
+          if (std::ranges::all_of(erased_in_backups_, lacks))
+            found.push_back(finding.secret);
+        }
+      }
+    }
+    return found;
   }
 
   void CreateInModel(size_t f) {
@@ -434,6 +506,10 @@ class PromiseDb final : public ComparedDb {
   std::function<void()> hook_;
   uint64_t bytes_put_ = 0;
   StorageCounts erasures_ = {};
+  uint64_t late_erasures_ = 0;
+  uint64_t purged_secrets_ = 0;
+  // ErasureLedger::Erased at each backup that must exist, oldest first.
+  std::deque<std::unordered_set<Secret>> erased_in_backups_;
 };
 
 }  // namespace lissom::model

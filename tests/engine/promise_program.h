@@ -1,6 +1,7 @@
 // RandomProgram is one random program of promises_test. It consists of
 // episodes. Each episode does a few things to the database, and then calls
-// CompactRange, often while another thread writes and flushes.
+// CompactRange, often while another thread writes and flushes, or while a
+// snapshot is open. Some episodes end with a backup, a purge and a restore.
 //
 // The program's writes and reads depend only on its seed, and not on what the
 // database does. Two runs with different options can therefore be compared.
@@ -45,7 +46,9 @@ namespace lissom::model {
 struct Outcome {
   uint64_t hash_of_answers = 0;
   uint64_t bytes_put = 0;       // The keys and values of all changes.
-  StorageCounts erasures = {};  // As in PromiseDb.
+  StorageCounts erasures = {};  // These three are as in PromiseDb.
+  uint64_t late_erasures = 0;
+  uint64_t purged_secrets = 0;
 };
 
 class RandomProgram {
@@ -74,6 +77,8 @@ class RandomProgram {
       } else {
         RunEpisode(DrawFamily());
       }
+      if (!Failed() && keeps_snapshot_) EndSnapshots();
+      if (!Failed() && random_.OneIn(4)) BackUp();
     }
     if (!Failed()) Reopen();
     if (!Failed()) {
@@ -81,7 +86,9 @@ class RandomProgram {
     }
     return {.hash_of_answers = db_.hash_of_answers(),
             .bytes_put = db_.bytes_put(),
-            .erasures = db_.erasures()};
+            .erasures = db_.erasures(),
+            .late_erasures = db_.late_erasures(),
+            .purged_secrets = db_.purged_secrets()};
   }
 
   // Puts secrets into each kind of storage, and erases them. Each family gets a
@@ -172,6 +179,7 @@ class RandomProgram {
   // --- Episodes
 
   void RunEpisode(size_t f) {
+    MaybeKeepSnapshot();
     for (uint64_t i = 1 + random_.Uniform(3); i > 0 && !Failed(); --i) Act(f);
     if (Failed()) return;
     const uint64_t kind = random_.Uniform(4);
@@ -253,6 +261,15 @@ class RandomProgram {
       db_.CompareKey({}, model().now(), f, key, 0);
       CompareFamily(f);
     }
+  }
+
+  // A restore comes right after its backup, so the model stays right.
+  void BackUp() {
+    db_.BackUp(/*keep=*/1 + random_.Uniform(2));
+    if (Failed() || random_.OneIn(2)) return;
+    ReleaseReaders();
+    db_.Restore();
+    for (size_t f = 0; f < kFamilies.size() && !Failed(); ++f) CompareFamily(f);
   }
 
   // --- Loads
@@ -362,7 +379,7 @@ class RandomProgram {
 
   void CompactRange(const RangeCall& call, bool is_interrupted) {
     // Readers hold much, so most calls would have little to erase otherwise.
-    if (!random_.OneIn(3)) ReleaseReaders();
+    if (!keeps_snapshot_ && !random_.OneIn(3)) ReleaseReaders();
     std::deque<Interruption> pending;
     if (is_interrupted) pending = DrawInterruptions(call.family);
     db_.CompactRange(call, [&] {
@@ -441,6 +458,7 @@ class RandomProgram {
       EraseCustomer(other, last);
     }
     if (Failed()) return;
+    MaybeKeepSnapshot();
     const size_t order = random_.OneIn(2)
                              ? random_.Uniform(customer.orders)
                              : customer.orders + random_.Uniform(2);
@@ -471,6 +489,7 @@ class RandomProgram {
   // part of them.
   void EraseCustomer(size_t f, const Customer& customer) {
     const auto family = static_cast<uint32_t>(f);
+    MaybeKeepSnapshot();
     draws_.RemoveCustomer(f, customer.number);
     const size_t parts = random_.OneIn(2) ? 1 : 2 + random_.Uniform(3);
     for (size_t part = 0; part < parts && !Failed(); ++part) {
@@ -517,6 +536,26 @@ class RandomProgram {
     if (held_.has_value()) draws_.Walk(*held_->iterator, held_->expected, 0);
   }
 
+  // The snapshot stays open during the episode's calls of CompactRange.
+  void MaybeKeepSnapshot() {
+    if (!random_.OneIn(5)) return;
+    keeps_snapshot_ = true;
+    reads_.TakeSnapshot();
+    KeepVersionsForReaders();
+  }
+
+  // Other work may come between the calls and the end of their snapshots, and
+  // the database may stop before it has erased anything.
+  void EndSnapshots() {
+    keeps_snapshot_ = false;
+    if (random_.OneIn(2)) Act(DrawFamily());
+    const SecretSearch::Files before = db_.SearchFiles();
+    ReleaseReaders();
+    for (uint64_t i = random_.Uniform(3); i > 0; --i) db_.RunTask();
+    if (!Failed() && random_.OneIn(3)) Reopen(/*crashes=*/random_.OneIn(2));
+    if (!Failed()) db_.ExpectLateErasures(before);
+  }
+
   void ReleaseReaders() {
     reads_.ReleaseSnapshots();
     held_.reset();
@@ -549,6 +588,7 @@ class RandomProgram {
   ReadSteps reads_{db_, draws_, random_};
   TransactionSteps transactions_{db_, draws_, random_};
   std::optional<HeldIterator> held_;
+  bool keeps_snapshot_ = false;
   std::optional<uint64_t>
       transaction_;  // The sequence of the one that is open.
 };

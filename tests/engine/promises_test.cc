@@ -1,10 +1,11 @@
 // With default options, the database never loses, leaks or misreads data.
 //
 // Random programs (promise_program.h) compare every answer with a model. After
-// each CompactRange, they search the files for what that call must have erased
-// (erasure_ledger.h). Other programs (promise_costs.h) check the limits of
-// adaptive compaction and of automatic blob files. The remaining tests show
-// that the search finds what is there.
+// each CompactRange, the release of its snapshots and a purge of backups, they
+// search the files for what must have been erased (erasure_ledger.h). Other
+// programs (promise_costs.h) check the limits of adaptive compaction and of
+// automatic blob files. The remaining tests show that the search finds what is
+// there.
 //
 // LISSOM_SEED replays a run; LISSOM_SCALE sets the number of programs.
 #include <algorithm>
@@ -61,11 +62,19 @@ void ExpectErasuresFromEachStorage(const StorageCounts& erasures) {
 TEST(Promises, HoldForRandomProgramsWithDefaultOptions) {
   const uint64_t programs = Scaled(20, 2);
   StorageCounts erasures = {};
+  uint64_t late_erasures = 0;
+  uint64_t purged_secrets = 0;
   ForEachProgram(programs, [&](const RandomProgram::Plan& plan) {
     const Outcome outcome = RandomProgram(plan).Run();
     for (size_t i = 0; i < erasures.size(); ++i)
       erasures[i] += outcome.erasures[i];
+    late_erasures += outcome.late_erasures;
+    purged_secrets += outcome.purged_secrets;
   });
+  if (programs >= 20 && !HasFailure()) {
+    EXPECT_GT(late_erasures, 0u);
+    EXPECT_GT(purged_secrets, 0u);
+  }
   // Whether fewer programs reach each kind of storage depends on the seed.
   if (programs >= 100 && !HasFailure()) ExpectErasuresFromEachStorage(erasures);
 }

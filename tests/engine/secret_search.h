@@ -131,7 +131,9 @@ class SecretSearch {
         files_->ListDirectory(directory_).value();
     for (const std::string& name : names) {
       const std::string path = directory_ + "/" + name;
-      const uint64_t size = files_->GetFileInfo(path).value().size;
+      const FileInfo info = files_->GetFileInfo(path).value();
+      if (info.type != FileInfo::Type::kFile) continue;
+      const uint64_t size = info.size;
       const Storage storage = StorageOf(name);
       File& file = found_[name];
       // Tables and blob files are immutable, and their names are not reused.
@@ -150,10 +152,11 @@ class SecretSearch {
  private:
   // An automatic blob file has the name of a table, so Search corrects this.
   static Storage StorageOf(std::string_view name) {
+    // These two also cover the names in a directory of backups.
+    if (name.ends_with(".sst")) return Storage::kTable;
+    if (name.ends_with(".blob")) return Storage::kBlobFile;
     const std::optional<ParsedFileName> parsed = ParseFileName(name);
     if (!parsed.has_value()) return Storage::kOtherFile;
-    if (parsed->type == FileType::kTable) return Storage::kTable;
-    if (parsed->type == FileType::kBlob) return Storage::kBlobFile;
     if (parsed->type == FileType::kWal) return Storage::kWal;
     return parsed->type == FileType::kManifest ? Storage::kManifest
                                                : Storage::kOtherFile;
@@ -167,10 +170,10 @@ class SecretSearch {
 
   absl::Status Search(const std::string& path, Storage storage, File& file) {
     LISSOM_ASSIGN_OR_RETURN(std::string bytes, files_->GetBytes(path));
-    if (storage == Storage::kTable && BeginsLikeBlobFile(bytes)) {
-      storage = bytes.starts_with(kWalMagic) ? Storage::kAdoptedWal
-                                             : Storage::kCopiedFile;
-    }
+    if (storage == Storage::kTable && BeginsLikeBlobFile(bytes))
+      storage = Storage::kCopiedFile;
+    if (storage != Storage::kWal && bytes.starts_with(kWalMagic))
+      storage = Storage::kAdoptedWal;
     if (storage == Storage::kTable) {
       LISSOM_ASSIGN_OR_RETURN(const TableIdentity table,
                               ReadTableIdentity(*files_, path));
