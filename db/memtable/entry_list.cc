@@ -412,23 +412,4 @@ void EntryList::Cursor::Prev() {
   }
 }
 
-// ---- Checks
-
-bool EntryList::CheckInvariants() const {
-  if (tree_.has_value() ? !tree_->CheckInvariants()
-                        : !towers_->CheckInvariants()) {
-    return false;
-  }
-  // The links of the leaves must agree with each other.
-  const SlotNode* leaf = EdgeLeaf(/*last=*/false);
-  while (leaf->next.load() != Arena::kNull) {
-    if (!nodes_.CheckSlots(*leaf)) return false;
-    const SlotNode* next = nodes_.NodeAt(leaf->next.load());
-    if (nodes_.NodeAt(next->previous.load()) != leaf) return false;
-    if (next->lower != leaf->Upper()) return false;
-    leaf = next;
-  }
-  return nodes_.CheckSlots(*leaf) && leaf == EdgeLeaf(/*last=*/true);
-}
-
 }  // namespace lissom

@@ -108,11 +108,9 @@ class EntryList {
     Slots slots_ = {};    // The leaf's order when the cursor entered it.
   };
 
-  // Checks the whole list and its index, for tests. Requires: no concurrent
-  // Insert.
-  bool CheckInvariants() const;
-
  private:
+  friend class EntryListChecker;  // For tests.
+
   static constexpr uint32_t kSlots = NodeStore::kSlots;
 
   const SlotNode* FindLeaf(const InternalKeyView& key) const;

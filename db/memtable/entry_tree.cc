@@ -185,27 +185,4 @@ void EntryTree::AddRoot(Arena::Ref left, Arena::Ref right) {
   root_.store(ref, std::memory_order_release);
 }
 
-bool EntryTree::CheckInvariants() const {
-  const SlotNode& root = *nodes_.NodeAt(root_.load(std::memory_order_acquire));
-  return CheckNode(root, Arena::kNull, Arena::kNull, root.level);
-}
-
-bool EntryTree::CheckNode(const SlotNode& node, Arena::Ref lower,
-                          Arena::Ref upper, uint32_t level) const {
-  if (node.level != level || node.lower != lower || node.Upper() != upper) {
-    return false;
-  }
-  if (level == 0) return true;  // EntryList checks the leaves.
-  if (!nodes_.CheckSlots(node)) return false;
-  const Slots slots = node.ReadSlots();
-  for (uint32_t i = 0; i < slots.count; ++i) {
-    const SlotNode& child = *nodes_.NodeAt(node.RefOf(slots.at[i]));
-    const Arena::Ref child_upper =
-        i + 1 < slots.count ? nodes_.NodeAt(node.RefOf(slots.at[i + 1]))->lower
-                            : upper;
-    if (!CheckNode(child, child.lower, child_upper, level - 1)) return false;
-  }
-  return true;
-}
-
 }  // namespace lissom

@@ -72,9 +72,6 @@ class EntryTree {
   // leaf was split since the path was found.
   void Add(Path& path, const NodeStore::Split& split);
 
-  // Checks the inner nodes, for tests. Requires: no concurrent Add.
-  bool CheckInvariants() const;
-
  private:
   uint32_t IndexFor(const SlotNode& node, const Slots& slots,
                     const InternalKeyView& key) const;
@@ -86,8 +83,6 @@ class EntryTree {
   void AddChild(Path& path, uint32_t level, const NodeStore::Split& halves);
   void SetChild(Path& path, uint32_t level, Arena::Ref child);
   void AddRoot(Arena::Ref left, Arena::Ref right);
-  bool CheckNode(const SlotNode& node, Arena::Ref lower, Arena::Ref upper,
-                 uint32_t level) const;
 
   NodeStore& nodes_;
   // Release when it is set, acquire in searches.

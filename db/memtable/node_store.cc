@@ -189,39 +189,4 @@ Arena::Ref NodeStore::MakeNode(const SlotNode& old, Arena::Ref lower,
   return ref;
 }
 
-bool NodeStore::CheckSlots(const SlotNode& node) const {
-  const Slots slots = node.ReadSlots();
-  const Arena::Ref sample =
-      node.edge_sample != Arena::kNull ? node.edge_sample : node.Upper();
-  if (node.prefix_size > 0 && node.edge_sample == Arena::kNull &&
-      IsOnEdge(node)) {
-    return false;
-  }
-  for (uint32_t i = slots.count; i < kSlots; ++i) {
-    if (slots.at[i] != SlotNode::kPadding) return false;
-    if (node.heads[SlotNode::kPadding] != UINT64_MAX) return false;
-  }
-  Arena::Ref previous = Arena::kNull;
-  for (uint32_t i = 0; i < slots.count; ++i) {
-    const uint32_t slot = slots.at[i];
-    const Arena::Ref fence = FenceOf(node, node.RefOf(slot));
-    if (i == 0 && (node.level > 0 || node.lower != Arena::kNull) &&
-        fence != node.lower) {
-      return false;
-    }
-    if (i > 0 && previous != Arena::kNull &&
-        order_.Compare(EntryAt(previous)->key(), EntryAt(fence)->key()) >= 0) {
-      return false;
-    }
-    if (fence != Arena::kNull && node.prefix_size > 0 && !guesses_ &&
-        SharedPrefix(EntryAt(fence)->user_key(), EntryAt(sample)->user_key()) <
-            node.prefix_size) {
-      return false;
-    }
-    if (node.heads[slot] != HeadOf(fence, node.prefix_size)) return false;
-    previous = fence;
-  }
-  return true;
-}
-
 }  // namespace lissom

@@ -178,9 +178,6 @@ class NodeStore {
   Arena::Ref CopyEdgeNode(const Place& place, const Item& added,
                           Arena::Ref replaced, uint32_t prefix_size);
 
-  // Checks the slots of a node, for tests.
-  bool CheckSlots(const SlotNode& node) const;
-
  private:
   using Items = std::array<Item, kSlots + 1>;
 

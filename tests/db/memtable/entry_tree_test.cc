@@ -16,6 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "db/memtable/entry_list.h"
 #include "gtest/gtest.h"
+#include "tests/db/memtable/entry_list_checker.h"
 #include "tests/db/memtable/key_shapes.h"
 #include "tests/support/latch.h"
 #include "tests/support/test_env.h"
@@ -145,7 +146,7 @@ void ExpectFinds(const Grove& grove, const InternalKey& target) {
 }
 
 void ExpectWalks(const Grove& grove) {
-  ASSERT_TRUE(grove.list().CheckInvariants());
+  ASSERT_TRUE(EntryListChecker(grove.list()).Check());
   const Grove::Model& model = grove.model();
   EntryList::Cursor cursor(grove.list());
   cursor.SeekToFirst();
@@ -165,7 +166,7 @@ void ExpectWalks(const Grove& grove) {
 TEST_P(EntryListTest, WithoutEntriesIsNowhere) {
   for (const auto& order : Orders()) {
     const Grove grove(order, GetParam());
-    EXPECT_TRUE(grove.list().CheckInvariants());
+    EXPECT_TRUE(EntryListChecker(grove.list()).Check());
     EXPECT_EQ(grove.list().FindVersion({"", SeekTrailer(kMaxSequence)}),
               nullptr);
     EntryList::Cursor cursor(grove.list());
@@ -246,10 +247,10 @@ TEST_P(EntryListTest, KeepsItsInvariantsAsItGrowsLarge) {
             arena, {shape.key(random, i), PackTrailer(i, EntryKind::kPut)},
             ""));
         if (i % 1999 == 0) {
-          ASSERT_TRUE(list.CheckInvariants());
+          ASSERT_TRUE(EntryListChecker(list).Check());
         }
       }
-      ASSERT_TRUE(list.CheckInvariants());
+      ASSERT_TRUE(EntryListChecker(list).Check());
     }
   }
 }
@@ -456,7 +457,7 @@ TEST_P(EntryListTest, AWriterSleepsWhileTheHolderOfItsLeafIsSuspended) {
   list.Insert(second, &shared);
   holder.join();
   SyncPoints::ClearAll();
-  EXPECT_TRUE(list.CheckInvariants());
+  EXPECT_TRUE(EntryListChecker(list).Check());
   for (const std::string_view key : {"a", "b"}) {
     EXPECT_NE(list.FindVersion({key, PackTrailer(1, EntryKind::kPut)}),
               nullptr);
@@ -508,7 +509,7 @@ TEST_P(EntryListTest, FindsEachOfManyEntries) {
       ASSERT_EQ(list.FindVersion(entry->key()), entry)
           << DebugString(entry->key());
     }
-    ASSERT_TRUE(list.CheckInvariants());
+    ASSERT_TRUE(EntryListChecker(list).Check());
   }
 }
 
@@ -640,7 +641,7 @@ void InsertBesideAReader(
       insert(list, arena, keys, visible);
       reader.join();
       ASSERT_FALSE(testing::Test::HasFailure());
-      ASSERT_TRUE(list.CheckInvariants());
+      ASSERT_TRUE(EntryListChecker(list).Check());
     }
   }
 }
