@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <list>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "util/guarded.h"

@@ -14,7 +14,6 @@
 #ifndef LISSOM_TABLE_INTERNAL_ITERATOR_H_
 #define LISSOM_TABLE_INTERNAL_ITERATOR_H_
 
-#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string_view>

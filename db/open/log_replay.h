@@ -16,7 +16,6 @@
 #define LISSOM_DB_OPEN_LOG_REPLAY_H_
 
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>

@@ -1,6 +1,5 @@
 #include "db/open/replay_memtables.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "db/batch/batch_format.h"

@@ -10,7 +10,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <string>
 
 #include "db/compaction/compaction_memory.h"
 #include "db/data_files/table_file.h"

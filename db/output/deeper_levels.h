@@ -11,7 +11,6 @@
 #include <string_view>
 
 #include "db/version/version.h"
-#include "lissom/options.h"
 
 namespace lissom {
 
