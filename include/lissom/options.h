@@ -301,7 +301,8 @@ struct DBOptions {
   // preallocated space is mapped. On XFS, however, a reflink copy of an open
   // WAL file, which a plain `cp` makes, undoes that preallocation. With this
   // option, kill -9 is more likely to leave a partial record, which
-  // WalRecoveryMode::kAbsolute rejects.
+  // WalRecoveryMode::kAbsolute rejects. Mapped writes do not change the file's
+  // modification time, so rsync needs --checksum to notice them.
   bool map_wal = false;
 
   // Keep writes with WriteOptions::no_slowdown from waiting for occasional
