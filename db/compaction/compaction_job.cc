@@ -150,9 +150,9 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
       PackingOfCompaction(deps, input.options, plan.output_level, AimOf(plan));
   for (const auto& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
-    // A shared dictionary would spread the values that await their erasure.
+    // A new dictionary would spread the values that await their erasure.
     if (meta.erasure != Erasure() && options.packing.has_value())
-      options.packing->known = nullptr;
+      options.packing->pool = nullptr;
     // A table with old entries is old, even if it also has new ones.
     if (!starts_anew && meta.creation_time != 0 &&
         (options.creation_time == 0 ||

@@ -225,7 +225,7 @@ void DictionaryChooser::Collect(Values values) {
 [[gnu::cold]] void DictionaryChooser::Train() {
   const auto collected = std::exchange(samples_, {});
   sample_bytes_ = 0;
-  if (collected.size() < 2) return;
+  if (collected.size() < 2 || packing_.pool == nullptr) return;
   std::vector<ValueSample> samples;
   samples.reserve(collected.size());
   for (const auto& [key, value] : collected)

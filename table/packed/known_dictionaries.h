@@ -63,7 +63,7 @@ struct ValueSample {
 struct Packing {
   // Null: it uses no dictionaries, and packs only the values for zstd.
   std::shared_ptr<KnownDictionaries> known = nullptr;
-  // For new dictionaries. With `known`, there must be a pool.
+  // For new dictionaries. Null: none is trained.
   std::shared_ptr<DictionaryPool> pool = nullptr;
   std::shared_ptr<BlockCache> cache = nullptr;
   // The table must not be larger than those that its values come from. So

@@ -266,11 +266,21 @@ TEST_F(BackgroundErasure, KeptValuesGetIntoNoSharedDictionary) {
   SnapshotPtr snapshot = db_->GetSnapshot();
   for (int i = 0; i < 1000; ++i) ASSERT_OK(db_->Delete({}, Key(i)));
   CompactAll();
-  for (int i = 999; i < kRecords; ++i)
+  // These flushes are too small to train a dictionary themselves.
+  ASSERT_OK(db_->SetOptions({{"disable_auto_compactions", "true"}}));
+  for (int i = 999; i < kRecords; ++i) {
     ASSERT_OK(db_->Put({}, Key(i), RandomRecord(random_)));
+    if (i % 500 == 0) FlushAndRun();
+  }
+  ASSERT_OK(db_->Put({}, Key(999), "overlaps the kept values"));
+  ASSERT_OK(db_->Put({}, Key(kRecords), "overlaps all others"));
   FlushAndRun();
+  ASSERT_OK(db_->SetOptions({{"disable_auto_compactions", "false"}}));
+  RunDue();
   ASSERT_GT(Tables().size(), 1u);
-  ASSERT_TRUE(IsOnDisk(secret.substr(10, 20)));
+  std::string kept;
+  ASSERT_OK(db_->Get({.snapshot = snapshot.get()}, Key(0), &kept));
+  ASSERT_TRUE(kept.starts_with(secret));
   snapshot.reset();
   RunDue();
   EXPECT_FALSE(IsOnDisk(secret.substr(10, 20)));
