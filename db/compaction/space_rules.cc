@@ -219,17 +219,17 @@ struct GarbageSearch {
     const Erasure& kept = table.erasure;
     if (kept.expiry != 0) LookAgainAfter(kSnapshotPoll);
     return (kept.expiry != 0 && kept.expiry <= conditions.expired_by) ||
-           (kept.sequence != 0 && HaveEnded(kept.snapshots, kept.sequence)) ||
+           (kept.sequence != 0 && HasEnded(kept.snapshots, kept.sequence)) ||
            (HasCome(ErasureDueAt(options, table.DeletionTime())) &&
             (level == 0 || version.OverlapsBelow(level + 1, SpanOf(table)) ||
-             HaveEnded(table.older_snapshots, table.largest_sequence)));
+             HasEnded(table.older_snapshots, table.largest_sequence)));
   }
 
-  // Have 25% of the `count` snapshots before `sequence` ended? A rewrite after
-  // each of them would make the cost grow with their number.
-  bool HaveEnded(uint64_t count, SequenceNumber sequence) {
+  // Has one of the `count` snapshots before `sequence` ended? Any of them may
+  // have been the only one that kept a value.
+  bool HasEnded(uint64_t count, SequenceNumber sequence) {
     const size_t left = SnapshotsBefore(sequence, conditions.snapshots);
-    if (4 * left <= 3 * count) return true;
+    if (left == 0 || left < count) return true;
     again.snapshot = std::min(again.snapshot, sequence);
     if (left > 1) LookAgainAfter(kSnapshotPoll);
     return false;

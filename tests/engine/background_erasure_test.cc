@@ -304,8 +304,25 @@ TEST_F(BackgroundErasure, DoesNotWaitForASnapshotThatNeverSawTheValue) {
   EXPECT_FALSE(IsOnDisk(of_second));
 }
 
-TEST_F(BackgroundErasure, TenTimesTheSnapshotsCauseFewMoreRewrites) {
-  for (const auto& [count, max_rewrites] : {std::pair(20, 9), {200, 17}}) {
+TEST_F(BackgroundErasure, OlderSnapshotsThatDoNotSeeAValueDoNotKeepIt) {
+  CreateFor(Place::kTable);
+  std::vector<SnapshotPtr> older;
+  for (int i = 0; i < 20; ++i) {
+    Put(kVictim + 1, 1, 100);
+    older.push_back(db_->GetSnapshot());
+  }
+  Put(kVictim, 1, 100);
+  SnapshotPtr holder = db_->GetSnapshot();
+  const std::string secret = Remove(kVictim, Removal::kOverwrite);
+  CompactAll();
+  ASSERT_TRUE(IsOnDisk(secret));
+  holder.reset();
+  Pass(absl::Minutes(1));
+  EXPECT_FALSE(IsOnDisk(secret));
+}
+
+TEST_F(BackgroundErasure, SnapshotsThatEndTogetherCauseOneRewrite) {
+  for (const int count : {20, 200}) {
     CreateFor(Place::kTable);
     Put(0, count, 100);
     std::vector<SnapshotPtr> snapshots;
@@ -316,12 +333,12 @@ TEST_F(BackgroundErasure, TenTimesTheSnapshotsCauseFewMoreRewrites) {
     }
     CompactAll();
     log_->count = 0;
-    for (SnapshotPtr& snapshot : snapshots) {
-      snapshot.reset();
+    for (int left = count; left > 0; left -= count / 10) {
+      snapshots.erase(snapshots.begin(), snapshots.begin() + count / 10);
       Pass(absl::Minutes(1));
     }
     EXPECT_FALSE(IsOnDisk(secret));
-    EXPECT_LE(log_->count, max_rewrites);
+    EXPECT_LE(log_->count, 10);
   }
 }
 
