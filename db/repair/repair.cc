@@ -97,24 +97,31 @@ std::string ResultSettings(const SavedOptions& saved, const std::string& name) {
 }
 
 // Returns an id with the origin of the database, or all zeros if no file has an
-// origin. Users copy tables, so manifests count first, and then WALs.
+// origin. Users copy tables, so manifests count first, and then WALs. But a WAL
+// whose origin no table has may be the foreign one.
 absl::StatusOr<FileId> OriginOf(const std::vector<FoundFile>& files,
                                 const std::string& directory) {
+  const FoundFile* first = nullptr;
+  const FoundFile* other = nullptr;
   for (const FileType type :
        {FileType::kManifest, FileType::kWal, FileType::kTable}) {
-    const FoundFile* first = nullptr;
     for (const FoundFile& file : files) {
       if (file.type != type || !HasOrigin(file.id)) continue;
       if (first == nullptr) first = &file;
-      if (OriginBits(file.id) == OriginBits(first->id)) continue;
-      return PathError(ErrorKind::kForeignFiles, directory,
-                       first->name + " and " + file.name +
-                           " are from different databases; move the other "
-                           "database's files away, and repair again");
+      if (OriginBits(file.id) != OriginBits(first->id)) {
+        other = &file;
+      } else if (type != first->type) {
+        return first->id;
+      }
     }
-    if (first != nullptr) return first->id;
+    if (other != nullptr || (first != nullptr && type == FileType::kManifest))
+      break;
   }
-  return FileId{};
+  if (other == nullptr) return first == nullptr ? FileId{} : first->id;
+  return PathError(ErrorKind::kForeignFiles, directory,
+                   first->name + " and " + other->name +
+                       " are from different databases; move the other "
+                       "database's files away, and repair again");
 }
 
 class Repairer {

@@ -120,6 +120,17 @@ TEST_F(FileIdentityTest, ChangesNothingIfTheOriginIsAmbiguous) {
   }
 }
 
+TEST_F(FileIdentityTest, AForeignWalDoesNotOutvoteAllTables) {
+  const Disk disk = disk_->Clone();
+  Remove(disk, "MANIFEST");
+  Remove(disk, ".log");
+  CopyForeign(".log", disk, "/db/000090.log");
+  const auto before = BytesOf(*disk);
+  const absl::Status status = DB::Repair(OptionsOn(disk), "/db").status();
+  EXPECT_TRUE(absl::IsInvalidArgument(status)) << status;
+  EXPECT_EQ(BytesOf(*disk), before);
+}
+
 TEST_F(FileIdentityTest, LeavesOutAForeignWalWithTheNameOfItsOwn) {
   const Content flushed = ContentOf(*db_);
   Merge(1);
