@@ -154,6 +154,7 @@ BesideWriterFiles::OpenForRead(const std::string& path,
         !IsMissingFile(file.status())) {
       return file;
     }
+    ++failed_reads_of_thread;  // No option of the read explains this error.
     return WithDetail(
         absl::UnavailableError(absl::StrCat(
             path, ": the writer has removed this file; reopen the database")),
