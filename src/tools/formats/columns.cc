@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstdint>
+#include <map>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -67,6 +68,15 @@ absl::StatusOr<Columns> Columns::Choose(const RecordFormat& format, Cells first,
     LISSOM_ASSIGN_OR_RETURN(
         columns.value_,
         columns.ColumnOf("--value-column", format.value_column));
+    if (format.key_column.empty()) {
+      const std::vector<size_t> key = ColumnsCalled(columns.names_, "key");
+      if (key.size() == 1) columns.key_ = key;
+      if (columns.InKey(*columns.value_)) {
+        return absl::InvalidArgumentError(
+            "--value-column names the column of the key: give --key-column "
+            "too");
+      }
+    }
   } else if (columns.Others() == 1) {
     size_t other = 0;
     while (columns.InKey(other)) ++other;
@@ -142,6 +152,7 @@ absl::StatusOr<size_t> Columns::ColumnOf(const char* option,
 
 // Can an object have a member for each column?
 absl::Status Columns::CheckNames() const {
+  std::map<std::string_view, size_t> seen;
   for (size_t i = 0; i < names_.size(); ++i) {
     const std::string& name = names_[i];
     if (InKey(i) || name.empty()) continue;
@@ -151,10 +162,10 @@ absl::Status Columns::CheckNames() const {
           ", the name of a column, is not UTF-8: --encoding names the encoding "
           "of the file, for example WINDOWS-1252"));
     }
-    for (size_t j = i + 1; j < names_.size(); ++j) {
-      if (InKey(j) || names_[j] != name) continue;
+    if (const auto [first, is_new] = seen.emplace(name, i); !is_new) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "columns ", i + 1, " and ", j + 1, " are both called ", Quoted(name),
+          "columns ", first->second + 1, " and ", i + 1, " are both called ",
+          Quoted(name),
           ", so the value cannot be an object of all: --value-column takes one "
           "column"));
     }

@@ -44,8 +44,8 @@ absl::Status DumpEvidence::EndRow(std::string_view key, uint64_t line) {
   absl::Status located = BadRecord(lines_, line, ToStd(doubt.message()));
   if (!possible_ || (needs_name && !named_)) return located;
   if (needs_name && note_.empty()) {
-    note_ = absl::StrCat(located.message(),
-                         " (it was stored unchanged, as a dump requires)");
+    note_ =
+        absl::StrCat(located.message(), " (that row was read as in a dump)");
   }
   accepted_.Update(std::move(located));
   return absl::OkStatus();

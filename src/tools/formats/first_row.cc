@@ -195,7 +195,8 @@ FirstRow JudgeFirstRow(Cells row, std::string_view following, bool ends) {
   bool suspect = !sorted || std::ranges::any_of(row, is_common);
   for (size_t column = 0; column < row.size(); ++column) {
     const ColumnEvidence evidence = CompareInColumn(row, rows, column);
-    if (evidence.has_alike && MayBeName(Trimmed(row[column]))) {
+    if (evidence.has_alike && MayBeName(Trimmed(row[column])) &&
+        !std::ranges::all_of(row, is_common)) {
       return FirstRow::kRecord;
     }
     suspect = suspect || evidence.stands_out;

@@ -100,9 +100,13 @@ class TsvWriter final : public RecordWriter {
 
  private:
   // A formula or a quoted field begins with an escape, so that a spreadsheet
-  // shows it as it is. With `escape`, any field begins with one.
-  void AppendField(std::string_view field, bool escape,
-                   std::string* text) const {
+  // shows it as it is. With `escape`, any field begins with one. So does the
+  // first field with a backslash, which tells `load` that backslashes are
+  // escaped.
+  void AppendField(std::string_view field, bool escape, std::string* text) {
+    if (!has_backslash_ && field.find('\\') != std::string_view::npos) {
+      escape = has_backslash_ = true;
+    }
     if (escape || field.starts_with('"') ||
         (!keeps_formulas_ && IsFormula(field))) {
       field = EscapeFirst(field, text);
@@ -111,6 +115,7 @@ class TsvWriter final : public RecordWriter {
   }
 
   const bool keeps_formulas_;
+  bool has_backslash_ = false;
 };
 
 // Writes keys and values unchanged, provided that they can be read back.

@@ -85,9 +85,16 @@ absl::Status TsvFields::Decode(std::string_view text, Row::Field* field) {
     if (!found.text && (found.escapes || has_text_)) {
       return MayHaveEscapes(text);
     }
-    if (!found.text && found.bytes) dump_.Confirm();
-    // Doubled backslashes also occur in JSON and in regular expressions.
-    if (!dump_.is_certain()) dump_.NeedsAnyDump(MayHaveEscapes(text));
+    // One escape of a byte also occurs in paths, as in bin\x86.
+    const bool may_be_path = !text.starts_with("\\x") &&
+                             text.find("\\x86") != std::string_view::npos;
+    if (!found.text && found.bytes && !may_be_path) dump_.Confirm();
+    if (found.bytes) {
+      dump_.NeedsAnyDump(MayHaveEscapes(text));
+    } else if (!dump_.is_certain()) {
+      // Doubled backslashes also occur in JSON and in regular expressions.
+      dump_.NeedsNamedDump(MayHaveEscapes(text));
+    }
   }
   absl::StatusOr<std::string> bytes = FromEscaped(text);
   if (!bytes.ok()) {

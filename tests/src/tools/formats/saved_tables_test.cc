@@ -62,6 +62,7 @@ TEST_P(FileOrPipe, AFirstRowThatMayBeAHeaderIsRejected) {
            "species,diet\notter,urchins\npanda,bamboo\n",  // Not sorted.
            "Tier,Futter\notter,urchins\n",                 // Capitals.
            "animal,legs\notter,4\npanda,4\n",              // Above numbers.
+           "name,type\nzoe,string\nal,type\n",
            "Column1,Column2\na,b\n",
            "country,2024\nAustria,9\nBelgium,11\n",
            "panda,bamboo\notter,urchins\nseal,fish\n",
@@ -174,6 +175,22 @@ TEST_P(FileOrPipe, BackslashesAreDecodedOnlyAsADumpWritesThem) {
   RecordFormat format = Tsv();
   format.escapes = true;
   EXPECT_EQ(ReadAll(format, "a\tx\\ty\\n\n"), (Entries{{"a", "x\ty\n"}}));
+}
+
+TEST_P(FileOrPipe, BackslashesThatADumpMayHaveAreNotDecodedSilently) {
+  EXPECT_THAT(FirstError(Tsv(), "2\tbin\\x86\n1\tb\n3\tc\n"),
+              HasSubstr("--plain"));
+  // Older dumps look like this, so --format accepts it with a note.
+  const Entries entries = ReadAll(Tsv(), "1\t\\\\nas01\n2\tx\n");
+  EXPECT_THAT(entries, testing::Contains(Pair(GetParam() ? "!" : "(note)",
+                                              HasSubstr("--plain"))));
+}
+
+TEST_P(FileOrPipe, AValueColumnAloneDoesNotChooseTheWrongKey) {
+  EXPECT_EQ(ReadBoth("id,key,value\n1,a,x\n", {.value_column = "value"}),
+            (Entries{{"a", "x"}}));
+  EXPECT_THAT(ReadBoth("food,name\nfish,otter\n", {.value_column = "food"}),
+              ElementsAre(Pair("!", HasSubstr("--key-column"))));
 }
 
 TEST_P(FileOrPipe, QuotesOfASpreadsheetAreRejected) {
