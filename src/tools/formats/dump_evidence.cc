@@ -24,7 +24,7 @@ absl::Status DumpEvidence::DropRow() {
 
 absl::Status DumpEvidence::EndRow(std::string_view key, uint64_t line) {
   const bool needs_name = needs_name_;
-  const absl::Status doubt = DropRow();
+  absl::Status doubt = DropRow();
   if (possible_) {
     if (last_key_.has_value()) {
       const int order = key.compare(*last_key_);
