@@ -1,6 +1,7 @@
 package org.rocksdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
@@ -65,7 +66,8 @@ class FamilyExportTest extends DatabaseFixture {
     try (TtlDB source = TtlDB.open(options, path("ttl"), 3600, false)) {
       source.put(KEY, KEY);
     }
-    try (RocksDB reader = RocksDB.openReadOnly(options, path("ttl"))) {
+    assertThrows(RocksDBException.class, () -> RocksDB.openReadOnly(options, path("ttl")));
+    try (TtlDB reader = TtlDB.open(options, path("ttl"), 3600, true)) {
       assertFails(Code.NotSupported, () -> export(reader, path("export")));
     }
     exportOf("merged", "a", "a").close();
