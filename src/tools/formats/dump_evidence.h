@@ -41,7 +41,7 @@ class DumpEvidence {
 
   // The current row has the error `status` unless the file is a dump.
   void NeedsAnyDump(absl::Status status);
-  // Likewise, for a row that `dump` does not mark. The user must then also have
+  // As NeedsAnyDump, for a row that `dump` does not mark. The user must have
   // given --format, and the row is mentioned in note().
   void NeedsNamedDump(absl::Status status);
 
