@@ -6,7 +6,7 @@
 
 #include "db/filename.h"
 #include "db/files/space_budget.h"
-#include "db/wal/retrying_file.h"
+#include "lissom/forwarding_file_system.h"
 #include "util/error.h"
 #include "util/excess.h"
 #include "util/guarded.h"
@@ -28,18 +28,12 @@ bool IsFullDisk(const absl::Status& status) {
          DetailOf(status)->error_number != EFBIG;
 }
 
-class DiskReserve::File final : public RetryingFile {
+class DiskReserve::File final : public ForwardingWritableFile {
  public:
-  File(std::unique_ptr<WritableFile> file, WritableFile* below,
-       DiskReserve& reserve)
-      : RetryingFile(std::move(file)),
-        below_(below),
+  File(std::unique_ptr<WritableFile> file, DiskReserve& reserve)
+      : ForwardingWritableFile(std::move(file)),
         reserve_(reserve),
         may_repeat_(MayRepeatAppend() && !reserve.fails_late_) {}
-
-  WritableFile* ForFirstAttempt() override {
-    return may_repeat_ ? below_ : this;
-  }
 
   absl::Status Append(std::span<const std::string_view> pieces,
                       const IoContext& context) override {
@@ -47,7 +41,7 @@ class DiskReserve::File final : public RetryingFile {
         [[unlikely]] {
       Prepare(BytesOf(pieces), context);
     }
-    absl::Status status = RetryingFile::Append(pieces, context);
+    absl::Status status = ForwardingWritableFile::Append(pieces, context);
     if (!status.ok()) [[unlikely]]
       Repeat(status, pieces, context);
     return status;
@@ -55,7 +49,7 @@ class DiskReserve::File final : public RetryingFile {
 
   absl::Status Allocate(uint64_t size, const IoContext& context) override {
     if (!reserve_.allocates_) return absl::OkStatus();
-    absl::Status status = RetryingFile::Allocate(size, context);
+    absl::Status status = ForwardingWritableFile::Allocate(size, context);
     allocated_ = status.ok() ? size : 0;
     if (IsFullDisk(status)) reserve_.was_full_ = true;
     if (context.kind == IoContext::Kind::kWal) advance_ = kMaxAdvance;
@@ -64,7 +58,7 @@ class DiskReserve::File final : public RetryingFile {
 
   absl::Status Sync(const IoContext& context) override {
     LISSOM_RETURN_IF_ERROR(ReturnLargeAdvance(context));
-    absl::Status status = RetryingFile::Sync(context);
+    absl::Status status = ForwardingWritableFile::Sync(context);
     if (!status.ok() && IsFullDisk(status))
       reserve_.fails_late_ = reserve_.was_full_ = true;
     return status;
@@ -72,7 +66,7 @@ class DiskReserve::File final : public RetryingFile {
 
   absl::Status Close() override {
     absl::Status status = ReturnLargeAdvance({});
-    status.Update(RetryingFile::Close());
+    status.Update(ForwardingWritableFile::Close());
     return status;
   }
 
@@ -118,7 +112,9 @@ class DiskReserve::File final : public RetryingFile {
       AllocateFor(bytes, context);
     }
     const uint64_t before = reserve_.bytes();
-    const auto append = [&] { return RetryingFile::Append(pieces, context); };
+    const auto append = [&] {
+      return ForwardingWritableFile::Append(pieces, context);
+    };
     status = reserve_.Retry(append(), bytes, context, append);
     if (has_large_advance_ || context.kind == IoContext::Kind::kWal ||
         context.kind == IoContext::Kind::kManifest)
@@ -142,14 +138,13 @@ class DiskReserve::File final : public RetryingFile {
   void AllocateFor(uint64_t bytes, const IoContext& context) {
     bytes += advance_;
     const auto allocate = [&] {
-      return RetryingFile::Allocate(size_ + bytes, context);
+      return ForwardingWritableFile::Allocate(size_ + bytes, context);
     };
     allocated_ = reserve_.Retry(allocate(), bytes, context, allocate).ok()
                      ? size_ + bytes
                      : 0;
   }
 
-  WritableFile* const below_;
   DiskReserve& reserve_;
   const bool may_repeat_;
   uint64_t allocated_ = 0;
@@ -183,8 +178,7 @@ absl::StatusOr<std::unique_ptr<WritableFile>> DiskReserve::Create(
     return file.status();
   }));
   if (context.kind == IoContext::Kind::kInfoLog) return file;
-  WritableFile* const below = file->get();
-  return std::make_unique<File>(*std::move(file), below, *this);
+  return std::make_unique<File>(*std::move(file), *this);
 }
 
 absl::Status DiskReserve::RenameFile(const std::string& from,

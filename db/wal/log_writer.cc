@@ -7,10 +7,8 @@
 #include <string_view>
 #include <utility>
 
-#include "db/wal/retrying_file.h"
 #include "util/check.h"
 #include "util/coding.h"
-#include "util/error.h"
 #include "util/status_macros.h"
 
 namespace lissom {
@@ -49,11 +47,7 @@ size_t QuickVarintLength(uint64_t value) {
 
 LogWriter::LogWriter(const LogHeader& header,
                      std::unique_ptr<WritableFile> file)
-    : header_(header), file_(std::move(file)) {
-  if (header.kind != LogKind::kWal) return;
-  if (auto* const layer = dynamic_cast<RetryingFile*>(direct_))
-    direct_ = layer->ForFirstAttempt();
-}
+    : header_(header), file_(std::move(file)) {}
 
 inline bool LogWriter::HasRoomFor(size_t copied) const {
   return kMaxRecordHead + copied <= capacity_ - buffered_;
@@ -154,16 +148,6 @@ char* LogWriter::EncodeSkipped(char* to, const LogRecord& record) const {
   borrowed_.clear();
   borrowed_bytes_ = 0;
   return absl::OkStatus();
-}
-
-// Returns whether the records are written now. Otherwise it sets `status`.
-[[gnu::noinline]] bool LogWriter::Repeat(const absl::Status& failure) {
-  status_ = failure;
-  if (direct_ != file_.get() && borrowed_bytes_ == 0 &&
-      KindOf(failure) == ErrorKind::kNoSpace) {
-    status_ = AppendPieces();
-  }
-  return status_.ok();
 }
 
 uint64_t LogWriter::Borrow(std::string_view own, std::string_view a,
@@ -277,10 +261,10 @@ absl::Status LogWriter::Write() {
   if (end > allocated_ && expected_size_ > 0) AllocateFor(end);
   const std::string_view own(buffer_.get(), buffered_);
   absl::Status status = borrowed_bytes_ == 0
-                            ? direct_->Append({&own, 1}, context_)
+                            ? file_->Append({&own, 1}, context_)
                             : AppendPieces();
-  if (!status.ok() && !Repeat(status)) [[unlikely]] {
-    return status_;
+  if (!status.ok()) [[unlikely]] {
+    return status_ = std::move(status);
   }
   size_ = end;
   written_chain_ = chain_;

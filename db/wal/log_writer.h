@@ -121,14 +121,12 @@ class LogWriter {
   uint64_t Borrow(std::string_view own, std::string_view a, std::string_view b,
                   uint64_t offset);
   absl::Status AppendPieces();
-  bool Repeat(const absl::Status& failure);
   absl::Status CloseFile();
 
   const LogHeader header_;
   const uint32_t tag_word_ = LogTagWord(header_.id);
   const IoContext context_ = LogIoContext(header_.kind);
   std::unique_ptr<WritableFile> file_;
-  WritableFile* direct_ = file_.get();  // See RetryingFile.
 
   absl::Status status_;  // The first error; every later call returns it.
   uint64_t size_ = 0;
