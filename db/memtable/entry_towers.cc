@@ -24,27 +24,6 @@ constexpr size_t kRoomBytes = 1024;
 
 }  // namespace
 
-struct EntryTowers::Tower {
-  // Release when a left half replaces the leaf, acquire in searches.
-  std::atomic<Arena::Ref> leaf;
-  Arena::Ref lower;  // The lower fence of the leaf; kNull in the first tower.
-  uint32_t skipped;  // The tags of the links leave out so many first bytes.
-  uint32_t height;   // How many links there are.
-
-  // Tag << 32 | reference; 0: there is no next tower. Release in Add, acquire
-  // in Follow.
-  std::atomic<uint64_t>& link(uint32_t level) {
-    return reinterpret_cast<std::atomic<uint64_t>*>(this + 1)[level];
-  }
-  static size_t SizeOf(uint32_t height) {
-    return sizeof(Tower) + height * sizeof(std::atomic<uint64_t>);
-  }
-};
-
-inline EntryTowers::Tower* EntryTowers::TowerAt(Arena::Ref ref) const {
-  return reinterpret_cast<Tower*>(nodes_.arena().Resolve(ref));
-}
-
 inline uint32_t EntryTowers::TagOf(std::string_view user_key,
                                    uint32_t skipped) const {
   user_key.remove_prefix(skipped);
@@ -314,40 +293,6 @@ void EntryTowers::BuildTop() {
   top_level_ = level;
   top_is_full_ = false;
   missing_ = 0;
-}
-
-// ---- Checks
-
-bool EntryTowers::CheckInvariants() const {
-  for (uint32_t level = 0; level < kMaxHeight; ++level) {
-    uint32_t count = 0;
-    Tower* tower = first_;
-    while (const uint64_t link = tower->link(level).load()) {
-      const auto ref = static_cast<Arena::Ref>(link);
-      if (LinkTo(*tower, ref) != link) return false;
-      Tower* const next = TowerAt(ref);
-      if (next->height <= level || !CheckNeighbours(*tower, *next, level)) {
-        return false;
-      }
-      tower = next;
-      ++count;
-    }
-    if (tower != last_[level].load() || count != counts_[level]) return false;
-  }
-  return true;
-}
-
-bool EntryTowers::CheckNeighbours(const Tower& tower, const Tower& next,
-                                  uint32_t level) const {
-  const InternalKeyView fence = nodes_.EntryAt(next.lower)->key();
-  if (&tower != first_ &&
-      nodes_.order().Compare(nodes_.EntryAt(tower.lower)->key(), fence) >= 0) {
-    return false;
-  }
-  if (level > 0) return true;
-  const SlotNode& leaf = *nodes_.NodeAt(next.leaf.load());
-  return leaf.lower == next.lower && FindLeaf(fence) == &leaf &&
-         nodes_.NodeAt(tower.leaf.load())->next.load() == next.leaf.load();
 }
 
 }  // namespace lissom

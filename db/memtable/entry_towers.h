@@ -83,10 +83,9 @@ class EntryTowers {
   // leaf was split since the path was found, and PrepareAdd was called for it.
   void Add(Path& path, const NodeStore::Split& split);
 
-  // Checks the towers, for tests. Requires: no concurrent Add.
-  bool CheckInvariants() const;
-
  private:
+  friend class EntryListChecker;  // For tests.
+
   // A tower that is not after the key of a search.
   struct Position {
     Tower* tower;
@@ -109,8 +108,6 @@ class EntryTowers {
   void FindAllBefore(Path& path) const;
   void AddToTop(FenceArray* top, Arena::Ref ref, const Tower& before);
   void BuildTop();
-  bool CheckNeighbours(const Tower& tower, const Tower& next,
-                       uint32_t level) const;
 
   NodeStore& nodes_;
   Tower* first_;
@@ -133,6 +130,27 @@ class EntryTowers {
   Arena::Ref room_ = Arena::kNull;
   size_t room_bytes_ = 0;
 };
+
+struct EntryTowers::Tower {
+  // Release when a left half replaces the leaf, acquire in searches.
+  std::atomic<Arena::Ref> leaf;
+  Arena::Ref lower;  // The lower fence of the leaf; kNull in the first tower.
+  uint32_t skipped;  // The tags of the links leave out so many first bytes.
+  uint32_t height;   // How many links there are.
+
+  // Tag << 32 | reference; 0: there is no next tower. Release in Add, acquire
+  // in Follow.
+  std::atomic<uint64_t>& link(uint32_t level) {
+    return reinterpret_cast<std::atomic<uint64_t>*>(this + 1)[level];
+  }
+  static size_t SizeOf(uint32_t height) {
+    return sizeof(Tower) + height * sizeof(std::atomic<uint64_t>);
+  }
+};
+
+inline EntryTowers::Tower* EntryTowers::TowerAt(Arena::Ref ref) const {
+  return reinterpret_cast<Tower*>(nodes_.arena().Resolve(ref));
+}
 
 }  // namespace lissom
 

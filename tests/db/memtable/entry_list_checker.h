@@ -8,6 +8,7 @@
 #include <cstdint>
 
 #include "db/memtable/entry_list.h"
+#include "db/memtable/entry_towers.h"
 #include "db/memtable/node_store.h"
 #include "db/memtable/slot_node.h"
 #include "util/memory/arena.h"
@@ -23,7 +24,7 @@ class EntryListChecker {
   // Checks the whole list and its index.
   bool Check() const {
     if (!list_.tree_.has_value()) {
-      return list_.towers_->CheckInvariants() && CheckLeaves(*list_.towers_);
+      return CheckTowers(*list_.towers_) && CheckLeaves(*list_.towers_);
     }
     const SlotNode& root = *nodes_.NodeAt(list_.tree_->own_root());
     return CheckNode(root, Arena::kNull, Arena::kNull, root.level) &&
@@ -31,6 +32,46 @@ class EntryListChecker {
   }
 
  private:
+  using Tower = EntryTowers::Tower;
+
+  // The towers of each level must be linked in order, and counted.
+  bool CheckTowers(const EntryTowers& towers) const {
+    for (uint32_t level = 0; level < EntryTowers::kMaxHeight; ++level) {
+      uint32_t count = 0;
+      Tower* tower = towers.first_;
+      while (const uint64_t link = tower->link(level).load()) {
+        const auto ref = static_cast<Arena::Ref>(link);
+        if (towers.LinkTo(*tower, ref) != link) return false;
+        Tower* const next = towers.TowerAt(ref);
+        if (next->height <= level ||
+            !CheckNeighbours(towers, *tower, *next, level)) {
+          return false;
+        }
+        tower = next;
+        ++count;
+      }
+      if (tower != towers.last_[level].load() ||
+          count != towers.counts_[level]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  bool CheckNeighbours(const EntryTowers& towers, const Tower& tower,
+                       const Tower& next, uint32_t level) const {
+    const InternalKeyView fence = nodes_.EntryAt(next.lower)->key();
+    if (&tower != towers.first_ &&
+        nodes_.order().Compare(nodes_.EntryAt(tower.lower)->key(), fence) >=
+            0) {
+      return false;
+    }
+    if (level > 0) return true;
+    const SlotNode& leaf = *nodes_.NodeAt(next.leaf.load());
+    return leaf.lower == next.lower && towers.FindLeaf(fence) == &leaf &&
+           nodes_.NodeAt(tower.leaf.load())->next.load() == next.leaf.load();
+  }
+
   // The links of the leaves must agree with each other.
   template <typename Index>
   bool CheckLeaves(const Index& index) const {
