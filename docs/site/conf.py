@@ -51,6 +51,8 @@ search_keywords = {
     "docs/tuning#write-stalls": ["write stall"],
     "docs/tuning#memory-mapped-io": ["mmap", "SIGBUS"],
     "docs/guide#erase-data-from-the-disk": ["GDPR", "erasure"],
+    "docs/guide#design-keys-and-a-secondary-index": ["secondary index"],
+    "docs/backups#copy-the-directory": ["rsync"],
     "docs/upgrading": ["downgrade"],
     "docs/cluster/security": ["TLS", "SSL"],
 }

@@ -1,7 +1,6 @@
-// Does the code of docs/guide.md compile, and do what the page says?
+// Does the C++ code of the manual compile, and do what its page says?
 // CMakeLists.txt makes a file of each block, and the tests include these files.
 // They are outside the namespace lissom, as a user's code is.
-#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <filesystem>
@@ -19,26 +18,17 @@
 #include "absl/time/clock.h"
 #include "gtest/gtest.h"
 #include "lissom/backup.h"
+#include "lissom/compaction_filter.h"
 #include "lissom/db.h"
-#include "lissom/indexed_batch.h"
-#include "lissom/repair.h"
 #include "lissom/sst_file.h"
-#include "lissom/testing/fault_injection_file_system.h"
-#include "lissom/testing/memory_file_system.h"
 #include "lissom/transaction.h"
 #include "lissom/update_iterator.h"
 
 namespace guide_test {
-
-// The headers that the program names are included above, so its own #include
-// lines do nothing in this namespace.
-namespace program {
-#include "guide/program.inc"
-}  // namespace program
-
 namespace {
 
 #include "guide/comparator.inc"
+#include "guide/transaction.inc"
 
 // Has the variables that the guide's code uses, and collects what it prints.
 class Guide : public ::testing::Test {
@@ -117,98 +107,111 @@ TEST_F(Guide, OpensADatabase) {
   });
 }
 
-TEST_F(Guide, PrintsAnErrorWithoutItsPayload) {
-  options.create_if_missing = false;
-#include "guide/print_error.inc"
-  EXPECT_TRUE(lissom::DetailOf(s).has_value());
-  EXPECT_TRUE(printed().starts_with("INVALID_ARGUMENT: ")) << printed();
-  EXPECT_EQ(printed(),
-            s.ToString(absl::StatusToStringMode::kWithNoExtraData) + "\n");
-}
-
 TEST_F(Guide, ReadsAndWrites) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   ExpectOk([&]() -> absl::Status {
 #include "guide/read_and_write.inc"
-    EXPECT_EQ(printed(), "eats urchins\n");
-#include "guide/multi_get.inc"
-    EXPECT_TRUE(lissom::IsNotFound(statuses[1]));
     return s;
   });
-  EXPECT_EQ(printed(), "eats urchins\n1815\n");
+  EXPECT_EQ(printed(), "eats urchins\n");
   EXPECT_TRUE(lissom::IsNotFound(db->Get("otter").status()));
 }
 
-TEST_F(Guide, WritesDurablyAndInBatches) {
+TEST_F(Guide, WritesABatch) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
-  ExpectOk([&]() -> absl::Status {
-#include "guide/durable.inc"
-    return s;
-  });
   ExpectOk([&]() -> absl::Status {
 #include "guide/batch.inc"
     return s;
   });
-  EXPECT_EQ(Keys(*db), "order/17 user user/ada user/robert user0 ");
+  EXPECT_EQ(Keys(*db), "user user/ada user/robert user0 ");
 }
 
-TEST_F(Guide, UsesTransactionsExpiryAndIngestion) {
+TEST_F(Guide, FindsOnlyTheOrdersOfOneCustomerInTheOrderOfTheirNumbers) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  const auto add = [&](std::string customer, const std::string& last_bytes) {
+    const std::string id = std::string(6, '\0') + last_bytes;
+    ASSERT_EQ(db->Put({}, "order/" + id, customer), absl::OkStatus());
+    customer.push_back('\0');
+    ASSERT_EQ(db->Put({}, "by-customer/" + customer + id, ""),
+              absl::OkStatus());
+  };
+  add("adam", {0, 5});
+  add("ada", {1, 0});  // Order 256.
   ExpectOk([&]() -> absl::Status {
-#include "guide/transaction.inc"
-    return s;
+#include "guide/index.inc"
   });
-  ExpectOk([&]() -> absl::Status {
-#include "guide/indexed_batch.inc"
-    EXPECT_TRUE(lissom::IsNotFound(s));
-#include "guide/prefix.inc"
-    return absl::OkStatus();
-  });
+  EXPECT_EQ(printed(), "ada: 3 urchins\nada\n");
+}
+
+TEST_F(Guide, BooksASeatOnce) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  EXPECT_EQ(Book(*db, "seat/7", "ada"), absl::OkStatus());
+  EXPECT_EQ(Book(*db, "seat/7", "bob").code(),
+            absl::StatusCode::kAlreadyExists);
+  EXPECT_EQ(db->Get("seat/7").value_or(""), "ada");
+}
+
+TEST_F(Guide, UsesExpiryAndIngestion) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   ExpectOk([&]() -> absl::Status {
 #include "guide/expiry.inc"
     EXPECT_GT(expiry.value_or(absl::UnixEpoch()), absl::Now());
     return s;
   });
   ExpectOk([&]() -> absl::Status {
-#include "guide/set_options.inc"
-    return s;
-  });
-  ExpectOk([&]() -> absl::Status {
-#include "guide/large_values.inc"
-    if (s.ok()) s = db->Flush();
-    EXPECT_EQ(db->GetMetrics().blob_files, 1u);
-    return s;
-  });
-  ExpectOk([&]() -> absl::Status {
 #include "guide/bulk_load.inc"
     return s;
   });
-  EXPECT_EQ(printed(), "user/ada\nuser/bob\n");
   EXPECT_EQ(Keys(*db),
-            "price/1 price/2 seat/7 session/ada user user/ada user/bob user0 ");
+            "price/1 price/2 session/ada user user/ada user/bob user0 ");
 }
 
-TEST_F(Guide, FollowsBacksUpAndRepairs) {
+TEST_F(Guide, FiltersCancelledValues) {
+#include "guide/filter.inc"
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  ASSERT_EQ(db->Put({}, "user/bob", "cancelled"), absl::OkStatus());
+  ASSERT_EQ(db->CompactRange({}, std::nullopt, std::nullopt), absl::OkStatus());
+  EXPECT_EQ(Keys(*db), "user user/ada user0 ");
+}
+
+TEST_F(Guide, SetsOptionsAndReadsThemFromText) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   ExpectOk([&]() -> absl::Status {
-    const auto follower = lissom::DB::OpenReadOnly(options, path).value();
-    EXPECT_EQ(db->Delete({}, "user"), absl::OkStatus());
-#include "guide/follow.inc"
-    EXPECT_EQ(Keys(*follower), Keys(*db));
-    EXPECT_FALSE(more.value_or(true));
+#include "guide/set_options.inc"
     return s;
   });
+  const absl::StatusOr<lissom::Options> parsed = lissom::Options::FromText(
+#include "guide/options_text.inc"
+  );
+  ASSERT_EQ(parsed.status(), absl::OkStatus());
+  EXPECT_EQ(parsed->column_families.at("logs").ttl, absl::Minutes(90));
+}
+
+TEST_F(Guide, ReadsAFeedToItsEnd) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  uint64_t sequence = db->LatestSequence() + 1;
+  ASSERT_EQ(db->Delete({}, "user"), absl::OkStatus());
+  std::vector<lissom::Update::Kind> kinds;
+  // NOLINTNEXTLINE(readability-identifier-naming): the page calls it.
+  const auto Apply = [&](const lissom::Update& applied) {
+    kinds.push_back(applied.kind);
+  };
+  ExpectOk([&]() -> absl::Status {
+#include "guide/feed.inc"
+    return absl::OkStatus();
+  });
+  EXPECT_EQ(kinds, std::vector{lissom::Update::Kind::kBatch});
+  EXPECT_EQ(sequence, db->LatestSequence() + 1);
+}
+
+TEST_F(Guide, BacksUpAndRestores) {
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   ExpectOk([&]() -> absl::Status {
 #include "guide/backup.inc"
     return s;
   });
-  path += ".restored";
-  std::filesystem::remove(path + "/CURRENT");
-  ExpectOk([&]() -> absl::Status {
-#include "guide/repair.inc"
-    EXPECT_EQ(Keys(*lissom::DB::Open(options, path).value()), Keys(*db));
-    return absl::OkStatus();
-  });
+  EXPECT_EQ(Keys(*lissom::DB::Open(options, path + ".restored").value()),
+            Keys(*db));
 }
 
 TEST_F(Guide, ScansAndDeletesAPrefix) {
@@ -272,9 +275,8 @@ TEST_F(Guide, CreatesAColumnFamilyAndFindsItAgain) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   const auto code = [&]() -> absl::Status {
 #include "guide/families.inc"
-    it->SeekToFirst();
-    EXPECT_EQ(it->Valid() ? it->key() : "no entry", "London/ada");
-    return it->status();
+    EXPECT_EQ(db->Get(*cities, "London").value_or(""), "8.9 million");
+    return s;
   };
   ExpectOk(code);
   ExpectOk(code);
@@ -289,9 +291,9 @@ TEST_F(Guide, OrdersKeysByLength) {
 TEST_F(Guide, ReadsBesideAWriterAndInACheckpoint) {
   ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
   const auto read = [&]() -> absl::Status {
-#include "guide/read_only.inc"
-    EXPECT_EQ(Keys(**reader), Keys(*db));
-    return absl::OkStatus();
+#include "guide/follower.inc"
+    EXPECT_EQ(Keys(**follower), Keys(*db));
+    return s;
   };
   ExpectOk(read);
   ExpectOk([&]() -> absl::Status {
@@ -313,37 +315,10 @@ TEST_F(Guide, SetsLimits) {
 TEST_F(Guide, SharesResources) {
   ExpectOk([&]() -> absl::Status {
 #include "guide/many.inc"
-    EXPECT_EQ((*partition)->GetMetrics().block_cache_capacity, 128u << 20);
-    return s;
-  });
-}
-
-TEST_F(Guide, PrintsStatistics) {
-  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
-#include "guide/watch.inc"
-  EXPECT_FALSE(metrics.writes_refused);
-  EXPECT_NE(printed(), "");
-}
-
-TEST_F(Guide, CutsThePowerAndMakesASyncFail) {
-  ExpectOk([&]() -> absl::Status {
-#include "guide/testing.inc"
-    EXPECT_EQ(Keys(**recovered), "synced ");
-    EXPECT_EQ(s.code(), absl::StatusCode::kInternal);
+    EXPECT_EQ((*partition)->GetMetrics().block_cache_capacity,
+              (*resources)->block_cache_capacity());
     return absl::OkStatus();
   });
-}
-
-TEST_F(Guide, TheWholeProgramCountsOnInItsSecondRun) {
-  std::string name = "app";
-  for (const char* suffix : {".1", ".2"}) {
-    std::string copy = path + suffix;
-    char* arguments[] = {name.data(), path.data(), copy.data()};
-    EXPECT_EQ(program::main(3, arguments), 0);
-  }
-  EXPECT_EQ(printed(),
-            "/index: 3 visits, the last by eve\n"
-            "/index: 6 visits, the last by eve\n");
 }
 
 }  // namespace

@@ -227,9 +227,20 @@ TEST(Reference, NamesEveryKindOfError) {
   EXPECT_THAT(MissingIn("docs/errors.md", kinds), IsEmpty());
 }
 
+// A block without a name would not run, so it counts as missing if its page
+// has named blocks.
 TEST(Reference, TheTestOfTheGuideIncludesEveryBlock) {
-  Texts blocks = Between(Read("docs/guide.md"), "```cpp", "\n");
-  for (std::string& name : blocks) name.erase(0, 1);
+  Texts blocks;
+  for (const auto& file : fs::directory_iterator(Root() / "docs")) {
+    if (file.path().extension() != ".md") continue;
+    const std::string page = Read(file.path());
+    if (!page.contains("```cpp ")) continue;
+    for (const char* fence : {"```cpp", "```ini"}) {
+      for (std::string& name : Between(page, fence, "\n")) {
+        blocks.push_back(name.erase(0, 1));
+      }
+    }
+  }
   EXPECT_THAT(blocks, ::testing::UnorderedElementsAreArray(
                           Between(Read("tests/docs/guide_test.cc"),
                                   "#include \"guide/", ".inc")));
