@@ -5,7 +5,6 @@
 #include "lissom/db.h"
 
 absl::Status Run(const std::string& path) {
-  // [README] shows these lines; a test compares them.
   lissom::Options options;
   options.create_if_missing = true;
   auto db = lissom::DB::Open(options, path);
@@ -20,7 +19,6 @@ absl::Status Run(const std::string& path) {
     std::cout << key << ": " << value << "\n";
     return true;  // Continue.
   });
-  // [/README]
 }
 
 int main(int argc, char** argv) {

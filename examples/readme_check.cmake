@@ -1,19 +1,9 @@
-# Run as a test: the code that README.md shows is the code of quickstart.cc.
+# Run as a test: the program that README.md shows is quickstart.cc without its first line.
 file(READ ${SOURCE}/examples/quickstart.cc program)
 file(READ ${SOURCE}/README.md readme)
-set(begin_mark "\n  // [README] shows these lines; a test compares them.")
-string(FIND "${program}" "${begin_mark}" begin)
-string(FIND "${program}" "\n  // [/README]" end)
-if(begin EQUAL -1 OR end EQUAL -1)
-  message(FATAL_ERROR "examples/quickstart.cc has lost its [README] marks")
-endif()
-string(LENGTH "${begin_mark}" mark_length)
-math(EXPR begin "${begin} + ${mark_length}")
-math(EXPR length "${end} - ${begin}")
-string(SUBSTRING "${program}" ${begin} ${length} lines)
-string(REPLACE "\n  " "\n" lines "${lines}")  # The indentation.
-string(FIND "${readme}" "```cpp${lines}\n```" found)
+string(FIND "${program}" "\n" begin)
+string(SUBSTRING "${program}" ${begin} -1 lines)
+string(FIND "${readme}" "```cpp${lines}```" found)
 if(found EQUAL -1)
-  message(FATAL_ERROR "README.md does not show the code between the marks of "
-    "examples/quickstart.cc. Its block should be:\n${lines}")
+  message(FATAL_ERROR "README.md does not show examples/quickstart.cc. Its block should be:${lines}")
 endif()
