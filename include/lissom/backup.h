@@ -87,8 +87,8 @@ struct BackupInfo {
   // The property lissom.database-id of the database. A checkpoint and a
   // restored database have a new id.
   std::string database_id = {};
-  // The absolute path of the database's directory. It is empty for backups of
-  // releases up to 0.7.0.
+  // The absolute path of the database's directory. It is empty if the backup
+  // does not record it.
   std::string database_path = {};
   // Backups with the same database_path and series are one history, of which a
   // purge keeps the newest. A database continues a series if the newest backup

@@ -4,9 +4,8 @@
 //
 //   #if LISSOM_VERSION_NUMBER >= LISSOM_MAKE_VERSION(0, 4, 0)
 //
-// Releases before 0.4.0 do not have this header, so check for it with
-// __has_include. Until 1.0, a new minor version may change the ABI, and
-// therefore has a new soname.
+// Until 1.0, a new minor version may change the ABI, and therefore has a new
+// soname.
 #ifndef LISSOM_VERSION_H_
 #define LISSOM_VERSION_H_
 
