@@ -43,7 +43,7 @@ try_programs() {
   mkdir "$tried"
   "$@" "$root/tests/systems/copy_value.c" -o "$tried/copy_value" -I"$library/include" \
     -L"$library" -llissom-rocksdb -Wl,-rpath,"$library"
-  printf 'otter\tfish\n' >"$tried/in.tsv"
+  printf 'key\tvalue\notter\tfish\n' >"$tried/in.tsv"
   "$cli" load "$tried/db" "$tried/in.tsv" --create
   "$tried/copy_value" "$tried/db" otter seal
   "$cli" compact "$tried/db"
