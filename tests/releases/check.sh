@@ -50,6 +50,7 @@ has() {  # has VERSION DATABASE FILE [OPTION...]
   ((${#options[@]} > 0)) || options=(--family default)
   [[ $1 == 0.2.0 ]] || options+=(--drop-expiry --keep-formulas)
   as "$1" dump "$2" --format tsv "${options[@]}" >dumped
+  [[ $1 != main ]] || sed -i 1d dumped  # Only its dumps have a header.
   cmp dumped "$3" || fail "$1 does not find the entries of $3 in $2"
 }
 

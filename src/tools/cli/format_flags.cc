@@ -60,6 +60,9 @@ absl::Status CheckFits(const RecordFormat& format, Direction direction) {
   if (format.pad_rows && !has_columns) {
     return UsageError("--pad-rows is for --format csv and tsv");
   }
+  if (format.as_dump && !has_columns) {
+    return UsageError("--as-dump is for --format csv and tsv");
+  }
   if (!format.counted && format.name != "ldb" && !format.all_families) {
     return UsageError("--no-count is for --format ldb and --all-families");
   }
@@ -170,6 +173,9 @@ void AddReading(Arguments verb, RecordFormat& format, std::string& encoding) {
   AddNumber(
       verb, "--header-line", format.header_line,
       "csv, tsv: the line with the names of the columns; 0: there is none.");
+  verb.AddFlag("--as-dump", format.as_dump,
+               "csv, tsv: the input is the output of scan, or a dump of lissom "
+               "0.8.0 or earlier.");
   verb.AddFlag(
       "--pad-rows", format.pad_rows,
       "csv, tsv: read the fields that a row lacks at its end as empty.");
@@ -192,7 +198,6 @@ absl::Status ChooseFormat(const Cli& cli, Direction direction,
   if (format->name.empty()) {
     LISSOM_ASSIGN_OR_RETURN(format->name,
                             FormatOfFiles(files, *format, direction));
-    format->inferred = true;
   }
   for (const std::string& field : format->key_fields) {
     if (field.empty() || field.find_first_of(": \t\n#") != std::string::npos) {

@@ -175,9 +175,8 @@ class Loader {
     const auto close = absl::MakeCleanup([&] {
       if (!is_stdin) ::close(fd);
     });
-    TextOptions text = TextOptionsFor(flags_.format, flags_.encoding);
-    text.max_awaited_lines = batch_records_ - 1;
-    LineReader lines(fd, is_stdin ? "stdin" : file, std::move(text));
+    LineReader lines(fd, is_stdin ? "stdin" : file,
+                     TextOptionsFor(flags_.format, flags_.encoding));
     const std::unique_ptr<RecordReader> reader =
         NewRecordReader(flags_.format, lines);
     absl::Status status = LoadRecords(lines, *reader, progress);

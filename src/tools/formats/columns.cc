@@ -32,6 +32,17 @@ std::vector<size_t> ColumnsCalled(const std::vector<std::string>& names,
   return exact.empty() ? similar : exact;
 }
 
+// For a message.
+std::string ListOfNames(const std::vector<std::string>& names) {
+  constexpr size_t kMaxNames = 50;
+  std::string list;
+  for (size_t i = 0; i < std::min(names.size(), kMaxNames); ++i) {
+    absl::StrAppend(&list, i == 0 ? "" : ", ", Quoted(names[i]));
+  }
+  if (names.size() <= kMaxNames) return list;
+  return absl::StrCat(list, " and ", names.size() - kMaxNames, " more");
+}
+
 }  // namespace
 
 absl::StatusOr<Columns> Columns::Choose(const RecordFormat& format, Cells first,
@@ -87,17 +98,16 @@ absl::StatusOr<Columns> Columns::Choose(const RecordFormat& format, Cells first,
 }
 
 void Columns::UseKeyAndValue(const RecordFormat& format, KeyAndValue found) {
-  confirms_header_ = true;
   const bool has_options =
       !format.key_column.empty() || !format.value_column.empty();
   if (named_ == 2 || !has_options) key_ = {found.key};
   if (has_options) return;
   value_ = found.value;
+  std::vector<std::string> others;
   for (size_t i = 0; i < named_; ++i) {
-    if (i == found.key || i == found.value) continue;
-    absl::StrAppend(&left_out_, left_out_.empty() ? "" : ", ",
-                    Quoted(names_[i]));
+    if (i != found.key && i != found.value) others.push_back(names_[i]);
   }
+  left_out_ = ListOfNames(others);
 }
 
 bool Columns::InKey(size_t column) const {
@@ -136,18 +146,11 @@ absl::StatusOr<size_t> Columns::ColumnOf(const char* option,
         absl::StrCat(option, ": two columns are called ", Quoted(name),
                      ": give the column's number instead, counting from 1"));
   }
-  if (found.size() == 1) {
-    confirms_header_ = confirms_header_ || !is_number;
-    return found.front();
-  }
+  if (found.size() == 1) return found.front();
   if (is_number) return static_cast<size_t>(number - 1);
-  std::string all;
-  for (const std::string& one : names_) {
-    absl::StrAppend(&all, all.empty() ? "" : ", ", Quoted(one));
-  }
   return absl::InvalidArgumentError(
       absl::StrCat(option, ": there is no column ", Quoted(name), "; there ",
-                   names_.size() == 1 ? "is " : "are ", all));
+                   names_.size() == 1 ? "is " : "are ", ListOfNames(names_)));
 }
 
 // Can an object have a member for each column?

@@ -30,8 +30,6 @@ class Columns {
   const std::vector<std::string>& names() const { return names_; }
   // Returns the number of columns up to the last one with a name.
   size_t named() const { return named_; }
-  // Returns true if the first row has a name that was expected.
-  bool confirms_header() const { return confirms_header_; }
   // Returns the names of the columns that are not stored although no option
   // says so, for a message.
   const std::string& left_out() const { return left_out_; }
@@ -56,7 +54,6 @@ class Columns {
   std::vector<size_t> key_ = {0};
   // None: the value is an object of all columns but those of the key.
   std::optional<size_t> value_ = 1;
-  bool confirms_header_ = false;
   std::string left_out_;
 };
 

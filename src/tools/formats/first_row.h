@@ -1,8 +1,5 @@
-// Decides whether the first row of a table is a header, a title or a record.
-//
-// A dump in tsv has no header, so the reader cannot ask for one as it does in
-// csv. It compares the first row with the following rows instead. The writers
-// of tsv apply the same test, and mark a first row that would not pass it.
+// The signs that tell what the first row of a table is. If it has none of them,
+// the user must say whether it is a header.
 //
 // Thread-safe.
 #ifndef LISSOM_SRC_TOOLS_FORMATS_FIRST_ROW_H_
@@ -12,6 +9,8 @@
 #include <optional>
 #include <span>
 #include <string_view>
+
+#include "src/tools/formats/record.h"
 
 namespace lissom::tools {
 
@@ -25,29 +24,19 @@ struct KeyAndValue {
 // Returns nullopt unless each of the two names occurs exactly once.
 std::optional<KeyAndValue> FindKeyAndValue(Cells row);
 
-// The functions below look at this many bytes of the text after the first row.
-inline constexpr size_t kLookaheadBytes = 4096;
+// Returns the first line of a dump in tsv, which says how its fields are
+// written. The header of a dump in csv is like that of kQuoted: only its first
+// name is in quotes. Other programs quote both names or neither.
+std::string_view DumpHeader(TsvText text);
+// The inverse of DumpHeader. Returns nullopt for any other line.
+std::optional<TsvText> DumpWithHeader(std::string_view line);
 
-// Returns false if `row` is a record whatever follows it. This allows a reader
-// to store the row without waiting for more input.
-bool MayBeHeader(Cells row);
-
-enum class FirstRow {
-  kRecord,
-  // It consists of words, but the table is sorted like a dump, and nothing
-  // distinguishes the row from the following rows.
-  kProbablyRecord,
-  kAmbiguous,
-};
-// `following` is the tab-separated text after `row`, and `ends` says that it is
-// all of that text.
-FirstRow JudgeFirstRow(Cells row, std::string_view following, bool ends);
-
-// Returns true if `following` may be the rest of a dump that begins with `key`.
-bool MayFollowKey(std::string_view key, std::string_view following);
-// Returns true if `following` begins with a row that has data, and is not the
-// header "key", "value".
-bool BeginsWithRecord(std::string_view following);
+// Returns true if the first cell has a digit. A row with only numbers does not
+// count, because columns are often named by years or by their positions.
+bool IsNumbered(Cells row);
+// Returns true for cells such as "user:9" and "user:10". No column is named
+// like that after its own data. Blanks and quotes around a cell are ignored.
+bool DifferOnlyInNumbers(std::string_view a, std::string_view b);
 
 }  // namespace lissom::tools
 

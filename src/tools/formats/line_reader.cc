@@ -158,19 +158,18 @@ absl::StatusOr<LineReader::Found> LineReader::Next(const LineLimits& limits) {
   return EndLine(limits);
 }
 
-absl::StatusOr<LineReader::Lookahead> LineReader::Peek(size_t bytes) {
-  const auto text = [&] {
-    return std::string_view(buffer_).substr(at_, bytes);
-  };
-  while (text().size() < bytes) {
-    const auto lines = static_cast<uint64_t>(std::ranges::count(text(), '\n'));
-    if (lines >= options_.max_awaited_lines && source_.WouldWait()) break;
-    const absl::StatusOr<bool> more = Fill(number_);
-    if (absl::IsFailedPrecondition(more.status())) break;
-    if (!more.ok()) return more.status();
-    if (!*more) return Lookahead{.text = text(), .ends = true};
+absl::StatusOr<std::string_view> LineReader::Peek() {
+  constexpr size_t kMaxBytes = size_t{1} << 16;
+  for (bool more = true;;) {
+    const std::string_view text =
+        std::string_view(buffer_).substr(at_, kMaxBytes);
+    const size_t begin = std::min(text.find_first_not_of("\r\n"), text.size());
+    const size_t end = text.find_first_of("\r\n", begin);
+    if (end != std::string_view::npos || text.size() == kMaxBytes || !more) {
+      return text.substr(begin, end - begin);
+    }
+    LISSOM_ASSIGN_OR_RETURN(more, Fill(number_ + 1));
   }
-  return Lookahead{.text = text(), .ends = false};
 }
 
 void LineReader::BeginRecord() {

@@ -24,9 +24,6 @@ struct TextOptions {
   bool returns_are_text = false;
   // True if CheckText rejects lines, unless the encoding is "bytes".
   bool only_text = false;
-  // Peek does not wait for a pipe once it has this many lines, so that it does
-  // not delay a small batch.
-  uint64_t max_awaited_lines = UINT64_MAX;
 };
 
 // Returns true for UTF-8 without zero bytes, which UTF-16 would have.
@@ -72,13 +69,10 @@ class LineReader {
     return Next(LineLimits{.bytes = max_bytes});
   }
 
-  struct Lookahead {
-    std::string_view text;  // Valid until the next call of Peek or Next.
-    bool ends;              // No text follows it.
-  };
-  // Returns up to `bytes` of the text after the line. Errors are as for Next,
-  // but kFailedPrecondition is left to the call of Next that reaches its cause.
-  absl::StatusOr<Lookahead> Peek(size_t bytes);
+  // Returns the next line that is not empty, or its first 64 KiB, without
+  // consuming it. It is valid until the next call of Peek or Next. Errors are
+  // as for Next.
+  absl::StatusOr<std::string_view> Peek();
 
   // To be called when a record begins with the line: removes a byte-order mark
   // from its start. Files that were joined have one at the start of each.

@@ -3,8 +3,8 @@
 // returns an error for an entry that its format cannot represent.
 //
 //   tsv      key TAB value, a line; both with the escapes of text.h, or as
-//            spreadsheets write them, or without any signs (TsvText). With a
-//            header or options it may have more columns, like csv
+//            spreadsheets write them, or without any signs (TsvText). The
+//            header of a dump says which. It may have more columns, like csv
 //   csv      rows of fields, which may be in quotes, below a header: one column
 //            is the key, and another one the value, or all others as JSON
 //   jsonl    {"key": "...", "value": "..."}, a line; bytes that are not UTF-8
@@ -18,8 +18,8 @@
 //            no such end, and older ones have ':' instead of '==>')
 //
 // A reader never chooses between two meanings of a text. A file may come from
-// any program, and a record with two meanings is a broken one, unless the file
-// is exactly as `dump` writes it (dump_evidence.h).
+// any program, so a record with two meanings is a broken one, unless an option
+// or the header of a dump (first_row.h) chooses one.
 //
 // All formats are read through text_source.h. Empty lines between records are
 // skipped.
@@ -77,17 +77,19 @@ enum class Formulas {
 };
 
 struct RecordFormat {
-  std::string name = {};  // "tsv" and so on.
-  bool inferred = false;  // The name comes from the extension of the file.
+  std::string name = {};                              // "tsv" and so on.
   std::vector<std::string> key_fields = {"Package"};  // Of deb822.
   bool hex = false;  // jsonl, written: hex members only.
   // A record with a larger key or value counts as broken.
   size_t max_key_bytes = WriteBatch::kMaxKeyBytes;
   size_t max_value_bytes = WriteBatch::kMaxValueBytes;
   TsvText tsv_text = TsvText::kEscaped;
-  // For reading kEscaped: every backslash begins an escape, even where a dump
-  // would not write one, and all quotes are text.
+  // For reading kEscaped: every backslash begins an escape, and quotes are
+  // text.
   bool escapes = false;
+  // For reading csv and tsv: the input is a dump even if its first line does
+  // not say so.
+  bool as_dump = false;
 
   // These options are for csv, and for reading tsv. A column is
   // given by its name, in any case, or, if none has that name, by its number,
@@ -97,8 +99,8 @@ struct RecordFormat {
   std::optional<char> delimiter = std::nullopt;  // None: as in the header.
   std::string key_column = {};                   // Empty: the first one.
   std::string value_column = {};  // Empty: the other one, or all as JSON.
-  // Where the header is; 0: there is none. None given: the first row is the
-  // header if it has the names of the chosen columns, or "key" and "value".
+  // Where the header is; 0: there is none. None given: the first row must have
+  // the names of the chosen columns, or a sign of first_row.h.
   std::optional<uint64_t> header_line = std::nullopt;
   bool pad_rows = false;  // Fields that a row lacks at its end are empty.
 
@@ -149,8 +151,8 @@ class RecordWriter {
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
 
-  // Appends the entry to *text, now or in a later call. kInvalidArgument, and
-  // nothing appended: the format cannot hold it.
+  // Appends the entry to *text. kInvalidArgument, and nothing appended: the
+  // format cannot hold it.
   virtual absl::Status Add(std::string_view key, std::string_view value,
                            std::string* text) = 0;
   // Gives the next entry a time. False: the format has no place for it.

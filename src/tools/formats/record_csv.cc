@@ -1,6 +1,7 @@
 // The reader of csv and tsv. Such a file says neither whether it has a header
-// nor how its fields are delimited. The reader takes both from the first row if
-// only one answer fits, and rejects the file if an option has to decide.
+// nor how its fields are written, unless it is a dump. The reader takes the
+// answers from the first row (first_row.h) and from the options, and rejects
+// what still has two meanings.
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -13,12 +14,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "src/tools/formats/columns.h"
-#include "src/tools/formats/dump_evidence.h"
 #include "src/tools/formats/first_row.h"
 #include "src/tools/formats/line_format.h"
 #include "src/tools/formats/record_formats.h"
 #include "src/tools/formats/row.h"
-#include "src/tools/formats/tsv_fields.h"
+#include "src/tools/text.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
@@ -26,6 +26,8 @@ namespace lissom::tools {
 namespace {
 
 constexpr char kEmptyHeader[] = "the line of the header is empty";
+constexpr char kOldDump[] =
+    "; a dump of lissom 0.8.0 or earlier needs --as-dump";
 constexpr std::string_view kDelimiters = ",;\t";
 
 std::string NameOf(char delimiter) {
@@ -94,21 +96,58 @@ LineLimits RowLimits(const RecordFormat& format) {
   return limits;
 }
 
+// Returns an error if a spreadsheet may have put the quotes around a field.
+absl::Status CheckIsNotQuoted(std::string_view text) {
+  if (!text.starts_with('"') ||
+      !Row('\t', /*plain=*/false).AddLine(text).ok()) {
+    return absl::OkStatus();
+  }
+  return absl::InvalidArgumentError(absl::StrCat(
+      Quoted(text),
+      " may be a quoted field: --quotes removes the quotes, and --plain or "
+      "--escapes keeps them"));
+}
+
+// Returns an error unless the backslashes can only be text, as in C:\Users.
+absl::Status CheckIsNotEscaped(std::string_view text) {
+  if (!text.contains('\\') || !FromEscaped(text).ok()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      absl::StrCat(Quoted(text),
+                   " may contain escapes: --escapes decodes them, and --plain "
+                   "takes backslashes as they are",
+                   kOldDump));
+}
+
+absl::Status DecodeField(Row::Field& field, bool is_first) {
+  if (is_first && field.text == kEmptyTsvKey) {
+    field = {.text = "", .quoted = true};
+  } else if (field.text.contains('\\')) {
+    absl::StatusOr<std::string> bytes = FromEscaped(field.text);
+    if (!bytes.ok()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          bytes.status().message(), "; --plain takes backslashes as they are"));
+    }
+    field.text = *std::move(bytes);
+  }
+  return absl::OkStatus();
+}
+
 class RowReader final : public RecordReader {
  public:
   RowReader(RecordFormat format, LineReader& lines)
       : format_(std::move(format)),
         lines_(lines),
         limits_(RowLimits(format_)),
-        dump_(!format_.inferred, lines),
-        tsv_fields_(format_.escapes, dump_),
-        has_header_(format_.header_line.value_or(is_tsv() ? 0 : 1) != 0) {
+        is_dump_(format_.as_dump) {
+    if (is_dump_ && !format_.header_line.has_value()) {
+      format_.header_line = is_tsv() ? 0 : 1;
+    }
+    has_header_ = format_.header_line.value_or(is_tsv() ? 0 : 1) != 0;
     if (!is_tsv()) return;
     delimiter_ = '\t';
-    row_.emplace('\t', is_plain());
-    if (format_.escapes && format_.tsv_text == TsvText::kEscaped) {
-      dump_.Confirm();
-    }
+    format_.escapes = format_.escapes || is_dump_;
+    decodes_ = format_.escapes && format_.tsv_text == TsvText::kEscaped;
+    NewRow();
   }
 
   absl::StatusOr<bool> Next(Record* record) override;
@@ -116,9 +155,7 @@ class RowReader final : public RecordReader {
   uint64_t lines_of_error() const override {
     return lines_.number() - first_line_ + 1;
   }
-  std::string Note() const override {
-    return note_.empty() ? dump_.note() : note_;
-  }
+  std::string Note() const override { return note_; }
 
  private:
   bool is_tsv() const { return format_.name == "tsv"; }
@@ -127,12 +164,32 @@ class RowReader final : public RecordReader {
     return is_tsv() ? format_.tsv_text == TsvText::kQuoted : !is_plain();
   }
   const Row& row() const { return *row_; }
+  void NewRow() {
+    row_.emplace(*delimiter_, /*plain=*/!has_quotes());
+    row_->AllowBlanksAroundQuotes(padding_.any());
+  }
+  // Returns the fields of the row, joined by the delimiter.
+  std::string RowText() const {
+    std::string text = row()[0].text;
+    for (size_t i = 1; i < row().size(); ++i) {
+      text += *delimiter_;
+      text += row()[i].text;
+    }
+    return text;
+  }
 
   // A line that has only blanks counts as empty.
   bool IsEmptyRow() const {
     return row().empty() ||
            (row().size() == 1 && !row()[0].quoted &&
             row()[0].text.find_first_not_of(' ') == std::string::npos);
+  }
+
+  // Dumps before 0.9.0 write the empty key with an empty value as one TAB,
+  // which is otherwise an empty row.
+  bool IsEmptyEntry() const {
+    return format_.as_dump && !has_header_ && !has_quotes() &&
+           lines_.line() == "\t";
   }
 
   absl::Status Bad(absl::string_view message) const {
@@ -143,7 +200,7 @@ class RowReader final : public RecordReader {
   // nearly always quote their fields where that is needed; others often do not.
   const char* PlainAdvice() const {
     const char delimiter = delimiter_.value_or(',');
-    return delimiter == ',' || delimiter == ';'
+    return delimiter == ',' || delimiter == ';' || !has_quotes()
                ? ""
                : "; --plain takes quotes as text";
   }
@@ -163,35 +220,37 @@ class RowReader final : public RecordReader {
   absl::StatusOr<char> DelimiterOf(std::string_view first_row,
                                    const std::string& found) const;
   absl::StatusOr<bool> ReadTsvHeader();
+  std::optional<TsvText> DumpOfRow() const;
+  absl::Status BeginDump(TsvText text);
   absl::Status Begin(Record* record);
-  bool BeginsLikeDump(Cells cells) const;
-  absl::Status JudgeTsvRow(Cells cells, Record* record);
+  absl::Status JudgeFirstRow(Cells cells, Record* record);
+  absl::StatusOr<bool> HasNumberedKeys(Cells cells);
   absl::Status ChooseColumns(Cells cells);
-  absl::Status HeaderOrRecord() const;
 
   absl::StatusOr<bool> ReadRow();
   bool IsQuotedTsvHeader() const;
-  absl::StatusOr<bool> SplitTsvLine();
-  absl::StatusOr<bool> IsEmptyEntry();
+  absl::Status CheckText() const;
+  absl::Status DecodeTsv();
   bool MayHaveJoinedRows() const;
   bool RepeatsHeader() const;
   absl::Status CheckHasOneMeaning() const;
   absl::Status CheckFieldCount() const;
   absl::Status MakeRecord(Record* record);
 
-  RecordFormat format_;  // A header in quotes sets its tsv_text.
+  RecordFormat format_;  // The header may set its tsv_text.
   LineReader& lines_;
   const LineLimits limits_;
-  DumpEvidence dump_;
-  TsvFields tsv_fields_;
+  // The header or the user says so. Any row of a dump is a record.
+  bool is_dump_;
+  bool decodes_ = false;  // Backslashes begin escapes.
   // These are known from the start in tsv, from the first row in csv.
   std::optional<char> delimiter_;
   std::optional<Row> row_;
   uint64_t first_line_ = 0;  // Of the row.
   // The remaining members are set by the first row.
   bool begun_ = false;
-  bool has_header_;
-  bool header_is_quoted_ = false;
+  bool has_header_ = false;
+  std::optional<TsvText> dump_header_;
   Row::Padding padding_;
   Columns columns_;
   std::string note_;
@@ -213,15 +272,16 @@ absl::StatusOr<bool> RowReader::Next(Record* record) {
                                                  : ReadFirstCsvRow();
     if (!more.ok()) return must_fit ? StopsTheFile(more.status()) : more;
     if (!*more) return false;
-    if (!lines_.line_end().empty() && lines_.line_end() != "\n") dump_.Refute();
+    if (const std::optional<TsvText> text = DumpOfRow()) {
+      LISSOM_RETURN_IF_ERROR(StopsTheFile(BeginDump(*text)));
+      continue;
+    }
     row_->Trim(padding_);
-    if (IsEmptyRow()) {
-      LISSOM_ASSIGN_OR_RETURN(const bool is_entry, IsEmptyEntry());
-      if (!is_entry) {
-        if (row().size() > 1) CountEmptyRow();
-        continue;
-      }
-    } else if (!begun_) {
+    if (IsEmptyRow() && !IsEmptyEntry()) {
+      if (row().size() > 1) CountEmptyRow();
+      continue;
+    }
+    if (!begun_) {
       LISSOM_RETURN_IF_ERROR(Begin(record));
       if (record->is_header) return true;
       if (has_header_) continue;
@@ -243,7 +303,7 @@ absl::StatusOr<bool> RowReader::ReadFirstCsvRow() {
   LISSOM_ASSIGN_OR_RETURN(const char delimiter,
                           DelimiterOf(text, glance.delimiters()));
   delimiter_ = delimiter;
-  row_.emplace(delimiter, is_plain());
+  NewRow();
   row_->AllowBlanksAroundQuotes(true);
   const absl::Status added = row_->AddLine(text);
   if (!added.ok()) return Bad(absl::StrCat(added.message(), PlainAdvice()));
@@ -334,88 +394,107 @@ absl::StatusOr<bool> RowReader::ReadTsvHeader() {
   return true;
 }
 
+// If the row is the header of a dump, returns how that dump is written.
+std::optional<TsvText> RowReader::DumpOfRow() const {
+  if (row().size() != 2) return std::nullopt;
+  if (is_tsv()) {
+    const std::optional<TsvText> text = DumpWithHeader(lines_.line());
+    // An older dump may have any entry.
+    if (format_.as_dump && begun_ && text != dump_header_) return std::nullopt;
+    return first_line_ == lines_.number() ? text : std::nullopt;
+  }
+  if (!row()[0].quoted || row()[1].quoted) return std::nullopt;
+  const std::string& key = format_.key_column;
+  const std::string& value = format_.value_column;
+  if (row()[0].text != (key.empty() ? "key" : key) ||
+      row()[1].text != (value.empty() ? "value" : value)) {
+    return std::nullopt;
+  }
+  return TsvText::kQuoted;
+}
+
+absl::Status RowReader::BeginDump(TsvText text) {
+  if (text == dump_header_) return absl::OkStatus();  // Dumps were joined.
+  if (begun_) {
+    return Bad("a dump begins here: load it as a file of its own");
+  }
+  begun_ = has_header_ = is_dump_ = true;
+  dump_header_ = text;
+  if (!is_tsv()) {
+    row_->AllowBlanksAroundQuotes(false);
+    return ChooseColumns(row().Texts());
+  }
+  // --quotes and --plain overrule the header, for a dump that another program
+  // has saved again.
+  if (format_.tsv_text == TsvText::kEscaped) format_.tsv_text = text;
+  decodes_ = text == TsvText::kEscaped && !is_plain();
+  NewRow();
+  constexpr std::string_view kNames[] = {"key", "value"};
+  return ChooseColumns(kNames);
+}
+
 // Decides what the first row is, and chooses the columns.
 absl::Status RowReader::Begin(Record* record) {
+  if (const absl::Status is_text = CheckText(); !is_text.ok()) {
+    const absl::Status bad = Bad(is_text.message());
+    return has_header_ ? StopsTheFile(bad) : bad;
+  }
   const std::vector<std::string_view> cells = row().Texts();
-  if (is_tsv() && !format_.header_line.has_value()) {
-    LISSOM_RETURN_IF_ERROR(JudgeTsvRow(cells, record));
-    if (!begun_) return absl::OkStatus();
+  if (NamesColumns(format_) && !format_.header_line.has_value()) {
+    has_header_ = true;
+  } else if (!format_.header_line.has_value()) {
+    // MakeRecord rejects a line without a TAB, and the header may follow it.
+    if (is_tsv() && cells.size() == 1 && !ChoosesColumns(format_) &&
+        !format_.pad_rows) {
+      return absl::OkStatus();
+    }
+    LISSOM_RETURN_IF_ERROR(JudgeFirstRow(cells, record));
   }
   begun_ = true;
   LISSOM_RETURN_IF_ERROR(ChooseColumns(cells));
-  // Without a header, a blank in tsv may belong to the data of a dump.
-  if ((has_header_ || !is_tsv()) && delimiter_ != ' ') {
+  // Without a header, a blank in tsv is more probably data.
+  if ((has_header_ || !is_tsv()) && delimiter_ != ' ' && !is_dump_) {
     padding_ = row().PaddingOf(/*of_all=*/!has_header_);
-  }
-  header_is_quoted_ = row()[0].quoted;
-  if (!BeginsLikeDump(cells)) {
-    dump_.Refute();
-    tsv_fields_.RuleOutEscapes();
   }
   row_->AllowBlanksAroundQuotes(padding_.any());
   row_->Trim(padding_);
   return absl::OkStatus();
 }
 
-bool RowReader::BeginsLikeDump(Cells cells) const {
-  if (!has_header_) {
-    return is_tsv() && !ChoosesColumns(format_) && columns_.named() == 2;
-  }
-  // Of the dumps in tsv, only those without escapes can have a header.
-  if (is_tsv() ? format_.tsv_text == TsvText::kEscaped
-               : delimiter_ != format_.delimiter.value_or(',')) {
-    return false;
-  }
-  const std::string& key = format_.key_column;
-  const std::string& value = format_.value_column;
-  return !padding_.any() && cells.size() == 2 &&
-         cells[0] == (key.empty() ? "key" : key) &&
-         cells[1] == (value.empty() ? "value" : value);
-}
-
-// Decides whether tsv has a header, if no option says so. If the row may be a
-// title, it leaves begun_ false, because the header may follow.
-absl::Status RowReader::JudgeTsvRow(Cells cells, Record* record) {
-  if (NamesColumns(format_)) {
-    begun_ = has_header_ = true;
-    return absl::OkStatus();
-  }
-  // MakeRecord rejects a line without a TAB.
-  if (cells.size() == 1 && !ChoosesColumns(format_) && !format_.pad_rows) {
-    return absl::OkStatus();
-  }
-  begun_ = true;
-  const bool is_escaped = !has_quotes() && (row()[0].quoted || row()[1].quoted);
-  const bool has_key_and_value = FindKeyAndValue(cells).has_value();
-  if (is_escaped || !(has_key_and_value || MayBeHeader(cells))) {
-    return absl::OkStatus();
-  }
-  LISSOM_ASSIGN_OR_RETURN(const LineReader::Lookahead following,
-                          lines_.Peek(kLookaheadBytes));
-  if (has_key_and_value && !(following.ends && following.text.empty())) {
-    has_header_ = record->is_header = true;
-    // A dump before 0.9.0 may begin with the entry "key", "value".
-    if (!format_.inferred && format_.tsv_text == TsvText::kEscaped &&
-        cells.size() == 2 && MayFollowKey(cells[0], following.text)) {
+// Sets has_header_ if no option has, or fails.
+absl::Status RowReader::JudgeFirstRow(Cells cells, Record* record) {
+  has_header_ = FindKeyAndValue(cells).has_value();
+  if (has_header_) {
+    record->is_header = is_tsv();
+    if (is_tsv() && lines_.line() == "key\tvalue" && !ChoosesColumns(format_)) {
       note_ = AtFirstLine(
-          absl::StrCat(Quoted(lines_.line()),
-                       " was read as the header; '--header-line 0' stores it"));
+          absl::StrCat("'key' and 'value' were read as the header", kOldDump));
     }
     return absl::OkStatus();
   }
-  const FirstRow judged = JudgeFirstRow(cells, following.text, following.ends);
-  if (judged == FirstRow::kRecord) return absl::OkStatus();
-  if (judged == FirstRow::kProbablyRecord && !ChoosesColumns(format_)) {
-    note_ = AtFirstLine(absl::StrCat(Quoted(lines_.line()),
-                                     " was stored as a record; '--header-line ",
-                                     first_line_, "' reads it as a header"));
-    return absl::OkStatus();
-  }
-  // The reader continues only if --skip passes over the row.
-  begun_ = !std::ranges::all_of(cells.subspan(1), &std::string_view::empty) ||
-           cells.size() == 1;
+  LISSOM_ASSIGN_OR_RETURN(const bool is_record, HasNumberedKeys(cells));
+  if (is_record) return absl::OkStatus();
+  const std::string message = AtFirstLine(absl::StrCat(
+      Quoted(RowText()),
+      " may be a header, a title or a record: give '--header-line ",
+      first_line_,
+      "' or --key-column NAME for a header, '--header-line N' for a later "
+      "header, or '--header-line 0' for a record",
+      is_tsv() ? kOldDump : ""));
+  if (!is_tsv()) return absl::FailedPreconditionError(message);
+  // The reader continues only if --skip passes over the row. If it looks like a
+  // title, the header may still follow.
+  begun_ = cells.size() == 1 ||
+           !std::ranges::all_of(cells.subspan(1), &std::string_view::empty);
   if (begun_) LISSOM_RETURN_IF_ERROR(ChooseColumns(cells));
-  return absl::AbortedError(AtFirstLine(HeaderOrRecord().message()));
+  return absl::AbortedError(message);
+}
+
+absl::StatusOr<bool> RowReader::HasNumberedKeys(Cells cells) {
+  // An empty row above may be an entry of an older dump.
+  if (empty_rows() > 0 || !IsNumbered(cells)) return false;
+  LISSOM_ASSIGN_OR_RETURN(const std::string_view next, lines_.Peek());
+  return DifferOnlyInNumbers(cells[0], next.substr(0, next.find(*delimiter_)));
 }
 
 absl::Status RowReader::ChooseColumns(Cells cells) {
@@ -424,7 +503,7 @@ absl::Status RowReader::ChooseColumns(Cells cells) {
     const bool has_two =
         cells.size() >= 2 &&
         std::ranges::all_of(cells.subspan(2), &std::string_view::empty);
-    if (has_two || !format_.header_line.has_value() ||
+    if (has_two || is_dump_ || !format_.header_line.has_value() ||
         (is_tsv() && cells.size() == 1)) {
       return absl::OkStatus();
     }
@@ -433,15 +512,17 @@ absl::Status RowReader::ChooseColumns(Cells cells) {
       Columns::Choose(format_, cells, has_header_);
   absl::Status status = columns.status();
   if (status.ok()) columns_ = *std::move(columns);
-  if (status.ok() && has_header_) {
-    if (MayHaveJoinedRows()) {
-      status = CheckHasOneMeaning();
-    } else if (!format_.header_line.has_value() &&
-               !columns_.confirms_header()) {
-      status = HeaderOrRecord();
-    }
+  if (status.ok() && has_header_ && !is_dump_ && MayHaveJoinedRows()) {
+    status = CheckHasOneMeaning();
   }
-  if (!status.ok()) return StopsTheFile(Bad(status.message()));
+  if (!status.ok()) {
+    const char* const advice =
+        is_tsv() && cells.size() == 1
+            ? "; the row has no TAB: '--header-line N' passes over a title, "
+              "and --format csv reads commas and semicolons"
+            : "";
+    return StopsTheFile(Bad(absl::StrCat(status.message(), advice)));
+  }
   if (!columns_.left_out().empty()) {
     note_ = AtFirstLine(absl::StrCat(
         "only the key and the value were stored, without ", columns_.left_out(),
@@ -450,20 +531,8 @@ absl::Status RowReader::ChooseColumns(Cells cells) {
   return absl::OkStatus();
 }
 
-absl::Status RowReader::HeaderOrRecord() const {
-  std::string text = row()[0].text;
-  for (size_t i = 1; i < row().size(); ++i) text += *delimiter_ + row()[i].text;
-  return absl::InvalidArgumentError(absl::StrCat(
-      Quoted(text),
-      " may be a header, a title or a record: give '--header-line ",
-      first_line_,
-      "' or --key-column NAME for a header, '--header-line N' for a later "
-      "header, or '--header-line 0' for a record"));
-}
-
 absl::StatusOr<bool> RowReader::ReadRow() {
   row_->Clear();
-  dump_.DropRow().IgnoreError();  // The row before was broken or skipped.
   do {
     const std::string_view end = lines_.line_end();
     LISSOM_ASSIGN_OR_RETURN(const LineReader::Found found,
@@ -483,8 +552,7 @@ absl::StatusOr<bool> RowReader::ReadRow() {
     if (row().size() == 0) first_line_ = lines_.number();
     if (found == LineReader::Found::kTooLong ||
         row().bytes() + lines_.line().size() > limits_.bytes) {
-      row_.emplace(*delimiter_, is_plain());  // This frees its memory, too.
-      row_->AllowBlanksAroundQuotes(padding_.any());
+      NewRow();  // This frees its memory, too.
       return Bad(
           absl::StrCat("the row is longer than ", limits_.bytes, " bytes",
                        has_quotes() ? ", or has an unterminated quote" : ""));
@@ -494,8 +562,10 @@ absl::StatusOr<bool> RowReader::ReadRow() {
     } else {
       lines_.BeginRecord();
     }
-    if (!begun_ && IsQuotedTsvHeader()) format_.tsv_text = TsvText::kQuoted;
-    if (!has_quotes() && !is_plain()) return SplitTsvLine();
+    if (!begun_ && IsQuotedTsvHeader()) {
+      format_.tsv_text = TsvText::kQuoted;
+      NewRow();
+    }
     const absl::Status added = row_->AddLine(lines_.line());
     if (!added.ok()) {
       row_->Clear();
@@ -516,7 +586,7 @@ absl::StatusOr<bool> RowReader::ReadRow() {
 
 // A program that quotes the names of its columns also quotes its data.
 bool RowReader::IsQuotedTsvHeader() const {
-  if (format_.tsv_text != TsvText::kEscaped || format_.escapes ||
+  if (has_quotes() || is_plain() || format_.escapes ||
       format_.header_line == 0 || !lines_.line().starts_with('"')) {
     return false;
   }
@@ -526,27 +596,30 @@ bool RowReader::IsQuotedTsvHeader() const {
           FindKeyAndValue(header.Texts()));
 }
 
-absl::StatusOr<bool> RowReader::SplitTsvLine() {
-  absl::Status status = lines_.CheckText(lines_.line());
-  if (status.ok()) status = tsv_fields_.Split(lines_.line(), &*row_);
-  if (!status.ok()) return Bad(status.message());
-  return true;
+// A dump without escapes may have any bytes.
+absl::Status RowReader::CheckText() const {
+  if (is_dump_ && !decodes_) return absl::OkStatus();
+  for (size_t i = 0; i < row().size(); ++i) {
+    LISSOM_RETURN_IF_ERROR(lines_.CheckText(row()[i].text));
+  }
+  return absl::OkStatus();
 }
 
-// Dumps before 0.9.0 write the empty key with an empty value as one TAB, which
-// is otherwise an empty row. That key is the first or the last of a dump.
-absl::StatusOr<bool> RowReader::IsEmptyEntry() {
-  if (!is_tsv() || has_quotes() || has_header_ || lines_.line() != "\t") {
-    return false;
+// Decodes escapes if the header or an option says so. Without either, rejects
+// what may be an escape or a quoted field.
+absl::Status RowReader::DecodeTsv() {
+  const bool is_unknown =
+      format_.tsv_text == TsvText::kEscaped && !format_.escapes;
+  for (size_t i = 0; i < row().size(); ++i) {
+    Row::Field& field = row_->field(i);
+    if (is_unknown) LISSOM_RETURN_IF_ERROR(CheckIsNotQuoted(field.text));
+    if (decodes_) {
+      LISSOM_RETURN_IF_ERROR(DecodeField(field, /*is_first=*/i == 0));
+    } else if (is_unknown) {
+      LISSOM_RETURN_IF_ERROR(CheckIsNotEscaped(field.text));
+    }
   }
-  if (format_.escapes) return true;
-  const bool is_first = lines_.number() == 1;
-  if (!dump_.MayHaveEmptyKey(is_first)) return false;
-  LISSOM_ASSIGN_OR_RETURN(const LineReader::Lookahead following,
-                          lines_.Peek(is_first ? kLookaheadBytes : 1));
-  if (!is_first) return following.ends;
-  return MayFollowKey("", following.text) &&
-         (format_.header_line == 0 || BeginsWithRecord(following.text));
+  return absl::OkStatus();
 }
 
 // In a file that was written without quoting, a text may begin with a quote. It
@@ -556,8 +629,7 @@ bool RowReader::MayHaveJoinedRows() const {
   if (lines_.number() == first_line_ || format_.tsv_text != TsvText::kEscaped) {
     return false;
   }
-  std::string text = row()[0].text;
-  for (size_t i = 1; i < row().size(); ++i) text += *delimiter_ + row()[i].text;
+  const std::string text = RowText();
   // Prose has commas, but a TAB in a quoted field is so rare that one is
   // enough.
   if (delimiter_ == '\t') {
@@ -577,13 +649,13 @@ bool RowReader::MayHaveJoinedRows() const {
 bool RowReader::RepeatsHeader() const {
   if (!has_header_) {
     const std::string_view cells[] = {row()[0].text, row()[1].text};
-    return !format_.header_line.has_value() && !row()[0].quoted &&
+    return !format_.header_line.has_value() &&
            FindKeyAndValue(cells).has_value();
   }
   for (size_t i = 0; i < columns_.named(); ++i) {
     if (row()[i].text != columns_.names()[i]) return false;
   }
-  return row()[0].quoted == header_is_quoted_;
+  return true;
 }
 
 // Returns an error that applies unless the file is a dump.
@@ -594,23 +666,20 @@ absl::Status RowReader::CheckHasOneMeaning() const {
         " lines; each of its lines could be a row: --quotes reads them as one "
         "row, and --plain as several"));
   }
-  // SplitTsvLine has checked the text before it decoded the escapes.
-  for (size_t i = 0; i < row().size() && (has_quotes() || is_plain()); ++i) {
-    LISSOM_RETURN_IF_ERROR(lines_.CheckText(row()[i].text));
-  }
   if (RepeatsHeader()) {
-    return absl::InvalidArgumentError(
+    return absl::InvalidArgumentError(absl::StrCat(
         has_header_ ? "this row repeats the header: --skip-bad skips it"
                     : "this row may be a header: --skip-bad skips it, "
                       "'--header-line N' reads it as one, and '--header-line "
-                      "0' stores it");
+                      "0' stores it",
+        kOldDump));
   }
   if (columns_.HasKey(row())) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "the key is empty", is_plain() ? ""
-                          : has_quotes()
-                              ? "; if that is intended, write it as \"\""
-                              : "; if that is intended, write it as \\x"));
+      "the key is empty",
+      has_quotes() ? "; if that is intended, write it as \"\""
+      : decodes_   ? "; if that is intended, write it as \\x"
+                   : absl::StrCat("; --skip-bad skips such rows", kOldDump)));
 }
 
 absl::Status RowReader::CheckFieldCount() const {
@@ -653,24 +722,16 @@ absl::Status RowReader::CheckFieldCount() const {
 }
 
 absl::Status RowReader::MakeRecord(Record* record) {
-  absl::Status doubt = CheckHasOneMeaning();
-  // A dump in csv quotes both fields of such a row, but not of its header.
-  if (has_quotes() && row()[0].quoted && row()[1].quoted &&
-      (!format_.inferred || (has_header_ && !header_is_quoted_))) {
-    dump_.NeedsAnyDump(std::move(doubt));
-  } else {
-    dump_.NeedsNamedDump(std::move(doubt));
-  }
+  absl::Status has_one_meaning = CheckText();
+  if (has_one_meaning.ok() && is_tsv()) has_one_meaning = DecodeTsv();
+  if (has_one_meaning.ok() && !is_dump_) has_one_meaning = CheckHasOneMeaning();
+  if (!has_one_meaning.ok()) return Bad(has_one_meaning.message());
   absl::Status made = CheckFieldCount();
   if (made.ok()) made = columns_.MakeRecord(*row_, record);
   if (made.ok()) {
     made = CheckSizes(format_, record->key.size(), record->value.size());
   }
-  if (made.ok()) return dump_.EndRow(record->key, first_line_);
-  // An ambiguity may be the cause of the error.
-  if (const absl::Status cause = dump_.DropRow(); !cause.ok()) {
-    return Bad(cause.message());
-  }
+  if (made.ok()) return made;
   if (lines_.number() == first_line_) return Bad(made.message());
   return Bad(absl::StrCat("a quoted field spans ", lines_of_error(), " lines; ",
                           made.message(), PlainAdvice()));

@@ -30,6 +30,10 @@ std::unique_ptr<RecordReader> NewStanzaReader(const RecordFormat& format,
                                               LineReader& lines);
 std::unique_ptr<RecordWriter> NewStanzaWriter(const RecordFormat& format);
 
+// How tsv with escapes spells the empty key, because an empty cell is usually a
+// mistake.
+inline constexpr std::string_view kEmptyTsvKey = "\\x";
+
 // These are for csv and tsv.
 std::unique_ptr<RecordReader> NewRowReader(const RecordFormat& format,
                                            LineReader& lines);

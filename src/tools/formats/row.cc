@@ -8,6 +8,9 @@
 namespace lissom::tools {
 
 void Row::Clear() {
+  // Otherwise each column would keep the memory of its longest text.
+  constexpr size_t kMaxKeptBytes = 512;
+  if (bytes_ > kMaxKeptBytes) fields_.clear();
   size_ = 0;
   bytes_ = 0;
   open_ = false;
@@ -31,6 +34,10 @@ absl::Status Row::AddLine(std::string_view line) {
   size_t at = 0;
   while (true) {
     if (!open_) {
+      if (size_ == kMaxFields) {
+        return absl::InvalidArgumentError(
+            absl::StrCat("the row has more than ", kMaxFields, " fields"));
+      }
       Field& field = NewField();
       const size_t start = SkipBlanks(line, at);
       open_ = field.quoted = !plain_ && line.substr(start).starts_with('"');

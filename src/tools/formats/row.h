@@ -37,17 +37,18 @@ class Row {
     bool any() const { return before || after; }
   };
 
+  // A field needs about 40 bytes of memory even if it is empty.
+  static constexpr size_t kMaxFields = 100'000;
+
   Row(char delimiter, bool plain) : delimiter_(delimiter), plain_(plain) {}
 
   void Clear();
   // Takes the next line of the row, without its end. kInvalidArgument: the line
-  // breaks the rules above. The caller must then call Clear().
+  // breaks the rules above, or the row has more than kMaxFields. The caller
+  // must then call Clear().
   absl::Status AddLine(std::string_view line);
   // The end of a line within quotes. Requires: open().
   void AddLineEnd(std::string_view line_end);
-
-  // Adds an empty field, for a caller that splits the line itself.
-  Field& NewField();
 
   // Makes AddLine skip blanks before an opening and after a closing quote.
   void AllowBlanksAroundQuotes(bool allow) { allows_blanks_ = allow; }
@@ -62,6 +63,8 @@ class Row {
   size_t bytes() const { return bytes_; }  // Of the text that was added.
   // Returns field `i`, or an empty field if `i` is past the last one.
   const Field& operator[](size_t i) const;
+  // Requires: i < size().
+  Field& field(size_t i) { return fields_[i]; }
   std::vector<std::string_view> Texts() const;
   // Exchanges the text of field `i` with *text, if there is such a field.
   void SwapText(size_t i, std::string* text);
@@ -69,6 +72,7 @@ class Row {
   bool empty() const;
 
  private:
+  Field& NewField();
   // Returns where the blanks at `at` end, if blanks are allowed.
   size_t SkipBlanks(std::string_view line, size_t at) const;
 

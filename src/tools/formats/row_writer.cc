@@ -9,9 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "src/tools/formats/first_row.h"
 #include "src/tools/formats/record_formats.h"
-#include "src/tools/formats/tsv_fields.h"
 #include "src/tools/text.h"
-#include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::tools {
@@ -79,6 +77,11 @@ std::string_view EscapeFirst(std::string_view field, std::string* text) {
   return rest;
 }
 
+// An entry with such a key must not be written like the header of a dump.
+bool ResemblesDumpHeader(std::string_view key) {
+  return key == "key (escaped)" || key == "key (plain)";
+}
+
 class TsvWriter final : public RecordWriter {
  public:
   explicit TsvWriter(const RecordFormat& format)
@@ -86,11 +89,10 @@ class TsvWriter final : public RecordWriter {
 
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
-    const std::string_view cells[] = {key, value};
     if (key.empty()) {
       *text += kEmptyTsvKey;
     } else {
-      AppendField(key, !MayBegin(key) || FindKeyAndValue(cells), text);
+      AppendField(key, ResemblesDumpHeader(key), text);
     }
     *text += '\t';
     AppendField(value, false, text);
@@ -100,13 +102,9 @@ class TsvWriter final : public RecordWriter {
 
  private:
   // A formula or a quoted field begins with an escape, so that a spreadsheet
-  // shows it as it is. With `escape`, any field begins with one. So does the
-  // first field with a backslash, which tells `load` that backslashes are
-  // escaped.
-  void AppendField(std::string_view field, bool escape, std::string* text) {
-    if (!has_backslash_ && field.find('\\') != std::string_view::npos) {
-      escape = has_backslash_ = true;
-    }
+  // shows it as it is. With `escape`, any field begins with one.
+  void AppendField(std::string_view field, bool escape,
+                   std::string* text) const {
     if (escape || field.starts_with('"') ||
         (!keeps_formulas_ && IsFormula(field))) {
       field = EscapeFirst(field, text);
@@ -115,7 +113,6 @@ class TsvWriter final : public RecordWriter {
   }
 
   const bool keeps_formulas_;
-  bool has_backslash_ = false;
 };
 
 // Writes keys and values unchanged, provided that they can be read back.
@@ -137,15 +134,16 @@ class PlainTsvWriter final : public RecordWriter {
           "' or its value contains a TAB or a line break, or begins like a "
           "byte-order mark or a binary file: omit --plain, or use --quotes"));
     }
-    absl::StrAppend(text, ToAbsl(key), "\t", ToAbsl(value), "\n");
+    const std::string line = absl::StrCat(ToAbsl(key), "\t", ToAbsl(value));
+    if (DumpWithHeader(line).has_value()) {
+      return absl::InvalidArgumentError(absl::StrCat(
+          Quoted(line),
+          " looks like the header of a dump: omit --plain, or use --quotes"));
+    }
+    absl::StrAppend(text, line, "\n");
     return absl::OkStatus();
   }
 };
-
-bool IsOneLineOfText(std::string_view field) {
-  return IsText(field) && field.find('\n') == std::string_view::npos &&
-         field.find('\r') == std::string_view::npos;
-}
 
 // Fields in quotes where they need them.
 class RowWriter final : public RecordWriter {
@@ -153,37 +151,31 @@ class RowWriter final : public RecordWriter {
   explicit RowWriter(const RecordFormat& format)
       : delimiter_(format.name == "tsv" ? '\t'
                                         : format.delimiter.value_or(',')),
-        needs_header_(format.name == "csv" && format.header_line != 0),
         key_name_(format.key_column.empty() ? "key" : format.key_column),
         value_name_(format.value_column.empty() ? "value"
                                                 : format.value_column) {}
 
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
-    AddHeader(text);
-    // The reader accepts such a row only in a dump, which it recognises by the
-    // quotes around both fields.
-    const bool marked = !IsOneLineOfText(key) || !IsOneLineOfText(value) ||
-                        (key == key_name_ && value == value_name_);
-    AppendRow(key, value, marked, text);
-    return absl::OkStatus();
-  }
-  void Finish(std::string* text) override { AddHeader(text); }
-
- private:
-  void AddHeader(std::string* text) {
-    if (!std::exchange(needs_header_, false)) return;
-    AppendRow(key_name_, value_name_, false, text);
-  }
-
-  void AppendRow(std::string_view key, std::string_view value, bool quote,
-                 std::string* text) {
+    // Only the header has its names with one pair of quotes.
+    const bool quote =
+        (key == key_name_ && value == value_name_) || ResemblesDumpHeader(key);
     AppendField(key, quote || key.empty(), text);
     *text += delimiter_;
     AppendField(value, quote, text);
     *text += '\n';
+    return absl::OkStatus();
   }
 
+  std::string Header() const {
+    std::string header;
+    AppendField(key_name_, /*quote=*/true, &header);
+    header += delimiter_;
+    AppendField(value_name_, /*quote=*/false, &header);
+    return header;
+  }
+
+ private:
   // With `quote`, the field is quoted even if it need not be.
   void AppendField(std::string_view field, bool quote,
                    std::string* text) const {
@@ -200,61 +192,30 @@ class RowWriter final : public RecordWriter {
   }
 
   const char delimiter_;
-  bool needs_header_;
   const std::string key_name_;
   const std::string value_name_;
 };
 
-// Makes sure that a reader of tsv takes the first row for a record. It holds
-// the first rows back until it has as many bytes as the reader looks at.
-class FirstRowGuard final : public RecordWriter {
+// Puts a header before the rows of another writer.
+class HeaderWriter final : public RecordWriter {
  public:
-  FirstRowGuard(const RecordFormat& format,
-                std::unique_ptr<RecordWriter> writer)
-      : has_escapes_(format.tsv_text == TsvText::kEscaped),
-        writer_(std::move(writer)) {}
+  HeaderWriter(std::string header, std::unique_ptr<RecordWriter> writer)
+      : header_(std::move(header) + '\n'), writer_(std::move(writer)) {}
 
   absl::Status Add(std::string_view key, std::string_view value,
                    std::string* text) override {
-    if (released_) return writer_->Add(key, value, text);
-    if (!first_row_.empty()) {
-      LISSOM_RETURN_IF_ERROR(writer_->Add(key, value, &following_));
-      if (following_.size() >= kLookaheadBytes) Finish(text);
-      return absl::OkStatus();
-    }
-    const std::string_view cells[] = {key, value};
-    released_ = !MayBeHeader(cells) && !FindKeyAndValue(cells);
-    if (released_) return writer_->Add(key, value, text);
-    key_ = key;
-    value_ = value;
-    return writer_->Add(key, value, &first_row_);
+    const size_t begin = text->size();
+    absl::Status added = writer_->Add(key, value, text);
+    if (added.ok()) text->insert(begin, std::exchange(header_, ""));
+    return added;
   }
-
   void Finish(std::string* text) override {
-    if (std::exchange(released_, true) || first_row_.empty()) return;
-    const std::string_view cells[] = {key_, value_};
-    std::string_view row = first_row_;
-    if (FindKeyAndValue(cells) ||
-        JudgeFirstRow(cells, following_, following_.size() < kLookaheadBytes) ==
-            FirstRow::kAmbiguous) {
-      if (!has_escapes_) {
-        *text += "key\tvalue\n";
-      } else if (row.find('\\') == std::string_view::npos) {
-        row = EscapeFirst(row, text);  // No header has an escape.
-      }
-    }
-    *text += row;
-    *text += std::exchange(following_, "");
+    *text += std::exchange(header_, "");
   }
 
  private:
-  const bool has_escapes_;
+  std::string header_;  // Empty once it is written.
   const std::unique_ptr<RecordWriter> writer_;
-  bool released_ = false;
-  std::string key_;
-  std::string value_;
-  std::string first_row_;
-  std::string following_;
 };
 
 }  // namespace
@@ -262,16 +223,18 @@ class FirstRowGuard final : public RecordWriter {
 std::unique_ptr<RecordWriter> NewRowWriter(const RecordFormat& format) {
   const bool is_tsv = format.name == "tsv";
   const bool has_escapes = is_tsv && format.tsv_text == TsvText::kEscaped;
+  std::string header(DumpHeader(format.tsv_text));
   std::unique_ptr<RecordWriter> writer;
   if (has_escapes) {
     writer = std::make_unique<TsvWriter>(format);
   } else if (format.tsv_text == TsvText::kPlain) {
     writer = std::make_unique<PlainTsvWriter>();
   } else {
-    writer = std::make_unique<RowWriter>(format);
+    auto rows = std::make_unique<RowWriter>(format);
+    header = rows->Header();
+    writer = std::move(rows);
   }
-  if (is_tsv)
-    writer = std::make_unique<FirstRowGuard>(format, std::move(writer));
+  writer = std::make_unique<HeaderWriter>(std::move(header), std::move(writer));
   if (has_escapes || format.formulas == Formulas::kKeep) return writer;
   return std::make_unique<FormulaGuard>(format, std::move(writer));
 }

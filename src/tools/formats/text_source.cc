@@ -1,6 +1,5 @@
 #include "src/tools/formats/text_source.h"
 
-#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -108,11 +107,6 @@ absl::Status TextSource::Begin() {
   return absl::FailedPreconditionError(
       absl::StrCat("the text is in ", encoding_,
                    ", which this system's iconv cannot convert"));
-}
-
-bool TextSource::WouldWait() const {
-  pollfd input = {.fd = fd_, .events = POLLIN, .revents = 0};
-  return !at_end_ && ::poll(&input, 1, 0) == 0;
 }
 
 bool TextSource::keeps_bytes() const { return encoding_ == kBytes; }

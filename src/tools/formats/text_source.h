@@ -40,9 +40,6 @@ class TextSource {
   // are not text; the message lacks the file and line.
   absl::Status Read(std::string* text);
 
-  // Returns true if Read would have to wait for the writer of a pipe.
-  bool WouldWait() const;
-
   uint64_t bytes_read() const { return bytes_read_; }
   // True if the user asked for the bytes as they are (--encoding bytes).
   bool keeps_bytes() const;

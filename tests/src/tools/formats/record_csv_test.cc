@@ -35,82 +35,19 @@ TEST(Tsv, BackslashesAndQuotesAreWhatTheOptionSays) {
 }
 
 TEST(Tsv, ARecordWithTwoMeaningsIsRejected) {
-  const RecordFormat format = {.name = "tsv", .inferred = true};
+  const RecordFormat format = {.name = "tsv", .header_line = 0};
   for (const auto& [line, flag] : Entries{{"a\tC:\\temp\\new", "--plain"},
                                           {"\"a\"\t\"b\"", "--quotes"},
                                           {"a\t\"two\nb\tlines\"", "--quotes"},
-                                          {"Key\tValue", "--header-line"},
-                                          {"\tx", "\\x"}}) {
+                                          {"\tx", "--as-dump"}}) {
     EXPECT_THAT(FirstError(format, line),
                 AllOf(StartsWith("in:1: "), HasSubstr(flag)));
-    EXPECT_EQ(
-        FirstError({.name = "tsv", .escapes = true, .header_line = 0}, line),
-        "");
+    EXPECT_EQ(FirstError({.name = "tsv", .as_dump = true}, line), "");
   }
   EXPECT_EQ(
       ReadAll(format,
               "a\tC:\\Users\\new\n\t\nb\t\"A\" Street\t\t\n\t\t\nc\t5\"\n"),
       (Entries{{"a", "C:\\Users\\new"}, {"b", "\"A\" Street"}, {"c", "5\""}}));
-}
-
-TEST(Tsv, TheEmptyEntryNeedsEscapesOrQuotes) {
-  const Entries empty = {{"", ""}};
-  for (const TsvText how : {TsvText::kEscaped, TsvText::kQuoted}) {
-    const RecordFormat format = {
-        .name = "tsv", .inferred = true, .tsv_text = how};
-    EXPECT_EQ(ReadAll(format, WriteAll(format, empty)), empty);
-  }
-  const RecordFormat plain = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  std::string text;
-  EXPECT_THAT(NewRecordWriter(plain)->Add("", "", &text).ToString(),
-              HasSubstr("omit --plain"));
-  // This is how 0.8.0 wrote it.
-  EXPECT_EQ(WithoutNote(ReadAll(plain, "\t\n")), empty);
-}
-
-TEST(Formulas, AreEscapedInTsvAndNeedAChoiceElsewhere) {
-  const Entries entries = {{"@a", "=1+1"}, {"b", "-1.5"}, {"c", "\"=2\""}};
-  const std::string text = WriteAll({.name = "tsv"}, entries);
-  EXPECT_EQ(text, "\\x40a\t\\x3D1+1\nb\t-1.5\nc\t\\x22=2\"\n");
-  EXPECT_EQ(ReadAll({.name = "tsv"}, text), entries);
-  for (RecordFormat format :
-       {FormatOf("csv"), FormatOf("tsv_quotes"),
-        RecordFormat{.name = "tsv", .tsv_text = TsvText::kPlain}}) {
-    std::string written;
-    EXPECT_THAT(NewRecordWriter(format)->Add("a", "=1+1", &written).ToString(),
-                HasSubstr("--formulas-as-text"));
-    EXPECT_EQ(written, "");
-    format.formulas = Formulas::kKeep;
-    EXPECT_EQ(ReadAll(format, WriteAll(format, entries)), entries);
-    format.formulas = Formulas::kAsText;
-    EXPECT_EQ(ReadAll(format, WriteAll(format, {entries[0], entries[1]})),
-              (Entries{{"'@a", "'=1+1"}, {"b", "-1.5"}}));
-  }
-}
-
-TEST(Tsv, ADumpIsReadWithoutRemarks) {
-  std::string bytes;
-  for (int i = 0; i < 256; ++i) bytes += static_cast<char>(i);
-  const Entries entries = {{bytes, bytes}, {"", "x"}, {"C:\\temp\\new", "x"}};
-  EXPECT_EQ(ReadAll({.name = "tsv"}, WriteAll({.name = "tsv"}, entries)),
-            entries);
-}
-
-TEST(Tsv, PlainHoldsWhatItCanGiveBack) {
-  const RecordFormat format = {.name = "tsv", .tsv_text = TsvText::kPlain};
-  const Entries entries = {{"", "x"}, {"C:\\x", "\"a\" \\t"}, {"\x80", "\xFF"}};
-  EXPECT_EQ(WithoutNote(ReadAll(format, WriteAll(format, entries))), entries);
-  std::string text;
-  const auto writer = NewRecordWriter(format);
-  EXPECT_EQ(writer->Add("a\tb", "", &text).code(),
-            absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(writer->Add("a", "b\n", &text).code(),
-            absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(writer->Add("a", "b\r", &text).code(),
-            absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(writer->Add("\xEF\xBB\xBF", "", &text).code(),
-            absl::StatusCode::kInvalidArgument);
-  EXPECT_EQ(text, "");
 }
 
 constexpr char kPeople[] =
@@ -144,7 +81,7 @@ TEST(Csv, ColumnsAreChosenByNameOrNumber) {
 }
 
 TEST(Csv, TheFirstRowMustBeKnownToBeAHeader) {
-  const RecordFormat format = {.name = "csv", .inferred = true};
+  const RecordFormat format = {.name = "csv"};
   EXPECT_THAT(ReadAll(format, "otter,urchins\npanda,bamboo\n"),
               ::testing::ElementsAre(
                   ::testing::Pair("!", HasSubstr("--header-line 0"))));
@@ -153,16 +90,16 @@ TEST(Csv, TheFirstRowMustBeKnownToBeAHeader) {
        {"key,value\na,1\n", "Key ; VALUE;\na;1;\n", "value,key\n1,a\n"}) {
     EXPECT_EQ(ReadAll(format, text), expected) << text;
   }
-  EXPECT_EQ(ReadAll({.name = "csv", .inferred = true, .key_column = "id"},
-                    "id,x\na,1\n"),
+  EXPECT_EQ(ReadAll({.name = "csv", .key_column = "id"}, "id,x\na,1\n"),
             expected);
 }
 
-TEST(Csv, WithoutAFormatARepeatedHeaderIsRejected) {
+TEST(Csv, ARepeatedHeaderIsRejected) {
   const std::string text = "key,value\nkey,value\n";
-  EXPECT_THAT(FirstError({.name = "csv", .inferred = true}, text),
+  EXPECT_THAT(FirstError({.name = "csv"}, text),
               AllOf(StartsWith("in:2: "), HasSubstr("--skip-bad")));
-  EXPECT_EQ(FirstError({.name = "csv"}, text), "");  // It may be a dump.
+  EXPECT_EQ(ReadAll({.name = "csv", .as_dump = true}, text),
+            (Entries{{"key", "value"}}));
 }
 
 TEST(Csv, AnOptionSaysThatThereIsNoHeader) {
@@ -233,7 +170,8 @@ TEST(Csv, ShortRowsArePaddedOnlyOnRequest) {
 }
 
 TEST(Csv, AColumnNeedsANameOfItsOwnInAnObject) {
-  const Entries read = ReadAll({.name = "csv"}, "k,a,a\n1,2,3\n");
+  const Entries read =
+      ReadAll({.name = "csv", .header_line = 1}, "k,a,a\n1,2,3\n");
   ASSERT_EQ(read.size(), 1u);
   EXPECT_THAT(read[0].second, HasSubstr("--value-column"));
   EXPECT_EQ(ReadAll({.name = "csv", .value_column = "3", .header_line = 1},
@@ -300,8 +238,7 @@ TEST(Csv, RowsThatAQuoteMayHaveJoinedAreRejected) {
   };
   const std::string tabs = absl::StrCat("id\tname\tland\n", kPlaces);
   const std::string commas = absl::StrReplaceAll(tabs, {{"\t", ","}});
-  RecordFormat format = {
-      .name = "csv", .inferred = true, .key_column = "1", .header_line = 1};
+  RecordFormat format = {.name = "csv", .key_column = "1", .header_line = 1};
   EXPECT_THAT(FirstError(format, commas),
               in_line("in:2: a quoted field spans 3 lines"));
   // In the first row, whether or not it is the header.
@@ -326,10 +263,7 @@ TEST(Csv, OrdinaryTextsOfSeveralLinesAreRead) {
        {kPeople, "k,v\n1,\"Dear Ada,\nthanks, and\ngoodbye\"\n",
         "k\ta\tb\n1\t\"x\ny\"\tz\n", "k\ta\tb\n\"1\n2\"\tx\ty\n",
         "k\ta\tb\n1\tx\t\"y\n\nz\"\n"}) {
-    EXPECT_EQ(
-        FirstError({.name = "csv", .inferred = true, .header_line = 1}, text),
-        "")
-        << text;
+    EXPECT_EQ(FirstError({.name = "csv", .header_line = 1}, text), "") << text;
   }
 }
 

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <cstdio>
-#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -37,10 +36,6 @@ TEST_P(AnyBytes, ReadBack) {
       const uint64_t most = random.Uniform(50) == 0 ? 100'000 : 60;
       entries.emplace_back(RandomBytes(random, 30), RandomBytes(random, most));
     }
-    // A database gives each key once, in order.
-    const std::map<std::string, std::string> sorted(entries.begin(),
-                                                    entries.end());
-    entries.assign(sorted.begin(), sorted.end());
     RecordFormat format = FormatOf(GetParam());
     // Only tsv with escapes can write a formula so that it is text.
     if (format.name != "tsv" || format.tsv_text != TsvText::kEscaped) {
@@ -48,8 +43,7 @@ TEST_P(AnyBytes, ReadBack) {
     }
     format.hex = random.Uniform(2) == 0;
     const std::string text = WriteAll(format, entries);
-    ASSERT_EQ(WithoutNote(ReadAll(format, text)), entries)
-        << text.substr(0, 1000);
+    ASSERT_EQ(ReadAll(format, text), entries) << text.substr(0, 1000);
   }
 }
 
@@ -253,7 +247,7 @@ TEST(Jsonl, TimesThatHavePassedAreReported) {
 }
 
 TEST(Sizes, OverTheLimitIsABrokenRecordAndNotKept) {
-  RecordFormat format = {.name = "tsv"};
+  RecordFormat format = {.name = "tsv", .header_line = 0};
   format.max_key_bytes = 4;
   format.max_value_bytes = 10;
   const std::string long_line(1'000'000, 'x');

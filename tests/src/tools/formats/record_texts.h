@@ -47,11 +47,6 @@ inline Entries ReadAll(const RecordFormat& format, const std::string& text,
   return entries;
 }
 
-Entries WithoutNote(Entries entries) {
-  if (!entries.empty() && entries.back().first == "(note)") entries.pop_back();
-  return entries;
-}
-
 // Returns the first error of ReadAll, or an empty string.
 inline std::string FirstError(const RecordFormat& format,
                               const std::string& text,
