@@ -74,7 +74,7 @@ class Bench {
 
  private:
   absl::Status RunSteps(const std::vector<Step>& steps) {
-    LISSOM_RETURN_IF_ERROR(CheckDirectory(*steps.front().workload));
+    LISSOM_RETURN_IF_ERROR(PrepareDirectory(*steps.front().workload));
     for (const Step& step : steps) LISSOM_RETURN_IF_ERROR(RunStep(step));
     return absl::OkStatus();
   }
@@ -82,13 +82,14 @@ class Bench {
   // Nobody's data is worked on, or lost, by an oversight: a database that is
   // there is kept if --use_existing_db says so, and made anew by fillseq and
   // its like; anything else was hardly meant.
-  absl::Status CheckDirectory(const Workload& first) const {
+  absl::Status PrepareDirectory(const Workload& first) const {
     std::error_code error;  // Of a path that cannot be looked at: Open tells.
     const bool there = std::filesystem::exists(
         std::filesystem::path(flags_.db) / "CURRENT", error);
     if (!there || first.fresh_db || flags_.use_existing_db) {
       return absl::OkStatus();
     }
+    if (first.needs_no_fill) return DB::Destroy(database_.options, flags_.db);
     return absl::AlreadyExistsError(
         absl::StrCat(flags_.db,
                      ": a database exists there; use it with "

@@ -182,6 +182,7 @@ std::vector<Workload> MixedWorkloads() {
        .run = UpdateRandom},
       {.name = "randomtransaction",
        .help = "increment --transaction_sets random counters in a transaction",
+       .needs_no_fill = true,
        .run = IncrementCounters},
       {.name = "locktransaction",
        .help = "get and put 4 random keys in a transaction with locks",

@@ -135,7 +135,9 @@ std::string HistogramText(const RunResult& result) {
   std::string text;
   for (size_t op = 0; op < kOps; ++op) {
     const Latency& latency = result.latency[op];
-    if (latency.count() == 0) continue;
+    // db_bench has no histogram for a flush, a compaction or a wait, and its
+    // scripts take the last histogram for that of the measured workload.
+    if (latency.count() == 0 || static_cast<Op>(op) == Op::kOther) continue;
     absl::StrAppendFormat(&text, "Microseconds per %s:\n",
                           std::string(OpName(static_cast<Op>(op))));
     absl::StrAppendFormat(&text, "Count: %u Average: %.4f  StdDev: %.2f\n",

@@ -18,7 +18,9 @@ namespace lissom::bench {
 struct Workload {
   std::string_view name;
   std::string_view help;
-  bool fresh_db = false;    // Starts with an empty database.
+  bool fresh_db = false;  // Starts with an empty database.
+  // As the first workload without --use_existing_db, it is like a fresh_db one.
+  bool needs_no_fill = false;
   bool one_thread = false;  // Ignores --threads.
   bool reads_only = false;  // Wants no values.
   bool prints = false;      // The message is its result, without a result line.

@@ -390,6 +390,28 @@ TEST_F(LissomBench, ADatabaseIsWorkedOnOnlyWhenAsked) {
   EXPECT_THAT(asked.out, HasSubstr("(100 of 100 found)"));
 }
 
+TEST_F(LissomBench, RandomTransactionBeginsWithAnEmptyDatabaseUnlessAsked) {
+  for (const bool keeps : {true, false}) {
+    ASSERT_EQ(Bench({"--num=100", "--benchmarks=fillseq"}).code, 0);
+    const Ended ended =
+        Bench({"--num=100", "--transaction_db",
+               keeps ? "--use_existing_db=1" : "--use_existing_db=0",
+               "--benchmarks=randomtransaction,readrandom"});
+    EXPECT_EQ(ended.code, 0) << ended.err;
+    EXPECT_THAT(ended.out,
+                HasSubstr(keeps ? "(100 of 100 found)" : "(0 of 100 found)"));
+  }
+}
+
+TEST_F(LissomBench, TheLastHistogramIsNotThatOfAWait) {
+  const Ended ended =
+      Bench({"--num=100", "--histogram",
+             "--benchmarks=overwrite,flush,compact,waitforcompaction"});
+  ASSERT_EQ(ended.code, 0) << ended.err;
+  EXPECT_THAT(ended.out.substr(ended.out.rfind("Microseconds per")),
+              StartsWith("Microseconds per write:\nCount: 100 "));
+}
+
 TEST_F(LissomBench, AnExistingDatabaseMustExist) {
   const Ended ended =
       Bench({"--num=100", "--use_existing_db", "--benchmarks=readrandom"});
