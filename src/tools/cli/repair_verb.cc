@@ -1,7 +1,6 @@
 // The verb "repair".
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -58,10 +57,9 @@ struct RepairFlags {
 
 // Without a manifest, Cli::DbOptions does not have the saved settings.
 Options OptionsForRepair(const Cli& cli) {
-  const absl::StatusOr<std::optional<Options>> saved =
-      SavedSettings(*FileSystem::Posix(), cli.directory());
   Options options = cli.DbOptions();
-  options.use_saved_options = saved.ok() && saved->has_value();
+  options.use_saved_options =
+      HasSavedSettings(*FileSystem::Posix(), cli.directory());
   return options;
 }
 

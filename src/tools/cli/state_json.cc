@@ -10,6 +10,7 @@
 #include "db/metrics/metric_fields.h"
 #include "nlohmann/json.hpp"
 #include "src/text/encodings.h"
+#include "src/tools/cli/saved_options.h"
 #include "src/tools/text.h"
 
 namespace lissom::tools {
@@ -36,17 +37,6 @@ void AddText(const std::string& name, const std::string& bytes, Json* json) {
   } else {
     (*json)[name + "_hex"] = ToBareHex(bytes);
   }
-}
-
-std::vector<VersionEdit::Family> FamiliesOf(const ManifestState& manifest) {
-  std::vector<VersionEdit::Family> families = {
-      {.name = "default",
-       .comparator = manifest.comparator,
-       .merge_operator = MergeOperatorOf(manifest)}};
-  for (const VersionEdit::Family& family : manifest.families) {
-    if (family.id != 0) families.push_back(family);
-  }
-  return families;
 }
 
 std::string TextOf(const Json& json) { return json.dump(2) + "\n"; }

@@ -11,7 +11,6 @@
 #include <filesystem>
 #include <iterator>
 #include <new>
-#include <set>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -22,18 +21,16 @@
 #include "absl/strings/string_view.h"
 #include "db/open/beside_writer.h"
 #include "db/open/options_io.h"
-#include "db/options/saved_options.h"
+#include "db/options/family_options.h"
 #include "db/version/manifest.h"
 #include "lissom/comparator.h"
 #include "lissom/version.h"
 #include "src/tools/cli/man_page.h"
-#include "src/tools/cli/saved_options.h"
 #include "src/tools/cli/server_directory.h"
 #include "src/tools/report/report.h"
 #include "src/tools/signals.h"
 #include "src/tools/text.h"
 #include "util/error.h"
-#include "util/merge_operator.h"
 #include "util/os/posix_file_system.h"
 #include "util/os/system/process.h"
 #include "util/status_macros.h"
@@ -46,7 +43,6 @@ constexpr char kVersion[] = "lissom " LISSOM_VERSION;
 constexpr char kUsagePayload[] = "lissom/cli/usage";
 constexpr char kAdvisedPayload[] = "lissom/cli/advised";
 constexpr char kDefaultFamily[] = "default";
-constexpr size_t kGuessedBlobSize = 4096;  // See Cli::BlobSizeOf.
 
 constexpr char kExamples[] =
     "Examples:\n"
@@ -534,103 +530,46 @@ void Cli::ReadStored() {
   const absl::StatusOr<ManifestState> manifest =
       ReadManifestBesideWriter(*FileSystem::Posix(), directory_);
   if (!manifest.ok()) return;  // The verb will find out what is wrong.
-  std::set<uint32_t> apart;
-  for (const VersionEdit::NewTable& entry : manifest->tables) {
-    for (const BlobUse& use : entry.table.blob_files) {
-      if (!use.file.is_automatic()) apart.insert(entry.table.family);
-    }
-  }
-  for (const VersionEdit::Family& family : manifest->families) {
-    stored_[family.name] = {family.comparator, family.merge_operator,
-                            apart.contains(family.id)};
-  }
-  stored_.erase("");  // The default family has no name in the manifest.
-  stored_[kDefaultFamily] = {manifest->comparator, MergeOperatorOf(*manifest),
-                             apart.contains(0)};
-  absl::StatusOr<std::optional<Options>> saved =
-      SavedSettings(*FileSystem::Posix(), directory_);
-  if (saved.ok()) {
-    saved_ = *std::move(saved);
-    return;
-  }
-  Warn("the saved options cannot be used: " + MessageOf(saved.status()));
-  if (!absl::IsInvalidArgument(saved.status()) &&
+  stored_ = ReadStoredOptions(*FileSystem::Posix(), directory_, *manifest);
+  if (stored_.error.ok()) return;
+  Warn("the saved options cannot be used: " + MessageOf(stored_.error));
+  if (!absl::IsInvalidArgument(stored_.error) &&
       !HasForeignOptionsFile(*FileSystem::Posix(), directory_)
            .value_or(false)) {
     options_damage_ = WithAdvice(
-        Reworded(saved.status(),
+        Reworded(stored_.error,
                  directory_ + ": settings such as expire_after may be lost, "
                               "because the OPTIONS file cannot be used"),
         "restore it, or remove it and set all options explicitly once");
   }
 }
 
-const ColumnFamilyOptions* Cli::SettingsOf(const std::string& name) const {
-  const bool exists = stored_.contains(name);
-  if (exists && !saved_.has_value()) return nullptr;
-  if (exists && name == kDefaultFamily) return &*saved_;
-  const auto& all = exists ? saved_->column_families : new_;
-  const auto found = all.find(name);
-  return found == all.end() ? nullptr : &found->second;
-}
-
-std::optional<size_t> Cli::BlobSizeOf(const std::string& name) const {
-  if (min_blob_size_.has_value() && (!one_family_ || name == family_)) {
-    return *min_blob_size_;
-  }
-  if (const auto* const saved = SettingsOf(name)) return saved->min_blob_size;
-  const auto stored = stored_.find(name);
-  if (stored == stored_.end() || !stored->second.has_blob_files) {
-    return Options::kAutoBlobSize;
-  }
-  return std::nullopt;
-}
-
 Options Cli::DbOptions() const {
-  Options options = saved_.value_or(Options());
+  Options options = stored_.options;
   options.file_mode = file_mode_;
-  options.column_families.clear();
   static_cast<ColumnFamilyOptions&>(options) = FamilyOptions(kDefaultFamily);
-  for (const auto& [name, stored] : stored_) {
-    if (name != kDefaultFamily) {
-      options.column_families[name] = FamilyOptions(name);
-    }
-  }
+  for (auto& [name, its] : options.column_families) its = FamilyOptions(name);
   return options;
 }
 
 ColumnFamilyOptions Cli::FamilyOptions(const std::string& name) const {
-  const ColumnFamilyOptions* const saved = SettingsOf(name);
-  ColumnFamilyOptions options =
-      saved == nullptr ? ColumnFamilyOptions() : *saved;
-  // The OPTIONS file of an older release may lack a family. That family is
-  // tuned like the default one.
-  if (saved == nullptr && saved_.has_value() && stored_.contains(name)) {
-    options = OnlyTuningOf(static_cast<const ColumnFamilyOptions&>(*saved_));
+  ColumnFamilyOptions options;
+  if (stored_.Has(name)) {
+    options = FamilyOptionsOf(stored_.options, name);
+  } else if (const auto found = new_.find(name); found != new_.end()) {
+    options = found->second;
   }
-  const bool takes_flags = !one_family_ || name == family_;
-  const auto found = stored_.find(name);
-  Stored stored;
-  if (found != stored_.end()) {
-    stored = found->second;
-  } else {
-    stored.comparator = options.comparator->Name();
+  if (comparator_.has_value() && name == family_) {
+    options.comparator = comparator_ == "reverse-bytewise"
+                             ? ReverseBytewiseComparator()
+                             : BytewiseComparator();
   }
-  if (!stored.merge_operator.empty()) {
-    options.merge_operator = FindStockMergeOperator(stored.merge_operator);
-    options.expire_after = absl::ZeroDuration();  // OPTIONS may be older.
-  }
-  const bool reverse =
-      comparator_.has_value() && name == family_
-          ? comparator_ == "reverse-bytewise"
-          : stored.comparator == ReverseBytewiseComparator()->Name();
-  options.comparator =
-      reverse ? ReverseBytewiseComparator() : BytewiseComparator();
-  if (takes_flags && compression_.has_value()) {
+  if (!TakesFlags(name)) return options;
+  if (compression_.has_value()) {
     options.compression = {*CompressionOf(*compression_)};
   }
-  options.min_blob_size = BlobSizeOf(name).value_or(kGuessedBlobSize);
-  if (takes_flags && bloom_bits_.has_value()) {
+  if (min_blob_size_.has_value()) options.min_blob_size = *min_blob_size_;
+  if (bloom_bits_.has_value()) {
     options.filter_policy =
         *bloom_bits_ == 0 ? FilterPolicy::None()
                           : FilterPolicy::Bloom(static_cast<int>(*bloom_bits_));
@@ -652,7 +591,7 @@ absl::Status Cli::SetOptionsIfNew(const std::string& family,
   if (comparator != BytewiseComparator()->Name()) {
     options.comparator = ReverseBytewiseComparator();
   }
-  if (stored_.contains(family) &&
+  if (stored_.Has(family) &&
       options.expire_after != FamilyOptions(family).expire_after) {
     Warn(absl::StrCat("the column family ", Named(family),
                       " exists, and keeps its own expire_after"));
@@ -670,7 +609,8 @@ absl::StatusOr<ColumnFamily> Cli::FamilyNamed(DB& db, const std::string& name,
 
 // Runs before the database is opened, so that a wrong name changes nothing.
 absl::Status Cli::CheckFamily() const {
-  if (stored_.empty() || stored_.contains(family_)) return absl::OkStatus();
+  if (!stored_.Has(kDefaultFamily) || stored_.Has(family_))
+    return absl::OkStatus();
   const bool may_be_escaped = !escapes_ && absl::StrContains(family_, "\\");
   return absl::FailedPreconditionError(absl::StrCat(
       directory_, ": there is no column family ", Named(family_),
@@ -679,8 +619,7 @@ absl::Status Cli::CheckFamily() const {
 }
 
 std::string Cli::StoredMergeOperator(const std::string& family) const {
-  const auto stored = stored_.find(family);
-  return stored == stored_.end() ? "" : stored->second.merge_operator;
+  return stored_.Has(family) ? stored_.merge_operators.at(family) : "";
 }
 
 absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToRead() const {
@@ -724,10 +663,10 @@ absl::StatusOr<std::unique_ptr<DB>> Cli::OpenToWrite(const ToWrite& how) const {
   if (db.ok() && changes_keys_) {
     LISSOM_RETURN_IF_ERROR(PrepareChange(**db, directory_, force_));
   }
-  const auto is_guessed = [this](const auto& family) {
-    return !BlobSizeOf(family.first).has_value();
+  const auto lacks_flag = [this](const std::string& family) {
+    return !min_blob_size_.has_value() || !TakesFlags(family);
   };
-  if (db.ok() && std::any_of(stored_.begin(), stored_.end(), is_guessed)) {
+  if (db.ok() && std::ranges::any_of(stored_.guessed_blob_sizes, lacks_flag)) {
     Warn(
         absl::StrCat("there are blob files, but no saved options; "
                      "min_blob_size is now ",

@@ -47,6 +47,7 @@
 #include "lissom/db.h"
 #include "lissom/options.h"
 #include "src/tools/arguments.h"
+#include "src/tools/cli/saved_options.h"
 #include "src/tools/output.h"
 
 namespace lissom::tools {
@@ -209,11 +210,10 @@ class Cli {
   absl::Status RunVerb();
   void ReadStored();
   absl::Status ReadFamilyName();  // Applies --escapes to it.
-  // The saved settings of a family, or those of SetOptionsIfNew. May be null.
-  const ColumnFamilyOptions* SettingsOf(const std::string& name) const;
-  // Nullopt: the family has blob files that are not automatic, and neither the
-  // flag nor the file OPTIONS has its size.
-  std::optional<size_t> BlobSizeOf(const std::string& name) const;
+  // Do --compression, --bloom-bits and --min-blob-size apply to the family?
+  bool TakesFlags(const std::string& name) const {
+    return !one_family_ || name == family_;
+  }
   // Returns what the user can do about `status`, to be appended to its message.
   // The result may be empty.
   std::string Advice(const absl::Status& status) const;
@@ -228,15 +228,7 @@ class Cli {
   std::string family_ = "default";
   bool one_family_ = false;
   std::optional<std::string> comparator_;
-  // What the manifest says of the column families: the names of their
-  // comparators and merge operators.
-  struct Stored {
-    std::string comparator;
-    std::string merge_operator;
-    bool has_blob_files = false;  // Automatic ones do not count.
-  };
-  std::map<std::string, Stored> stored_;
-  std::optional<Options> saved_;
+  StoredOptions stored_;  // It has no family if there is no database.
   absl::Status options_damage_;
   std::map<std::string, ColumnFamilyOptions> new_;  // See SetOptionsIfNew.
   std::optional<std::string> compression_;

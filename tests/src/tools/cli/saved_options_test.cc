@@ -16,13 +16,24 @@ namespace {
 
 using Sizes = std::map<std::string, size_t>;
 
+// The manifest of an older release, which has no settings.
+ManifestState OldManifest() {
+  ManifestState manifest;
+  manifest.families.push_back({.id = 1, .name = "other"});
+  return manifest;
+}
+
+// Returns nothing if the options are the default ones.
 Sizes SavedBlobSizes(FileSystem& files, const std::string& directory) {
-  const auto saved = SavedSettings(files, directory);
-  if (!saved.ok() || !saved->has_value()) return {};
-  Sizes sizes = {{"default", (*saved)->min_blob_size}};
-  for (const auto& [name, its] : (*saved)->column_families) {
+  const Options options =
+      ReadStoredOptions(files, directory, OldManifest()).options;
+  Sizes sizes = {{"default", options.min_blob_size}};
+  for (const auto& [name, its] : options.column_families) {
     sizes[name] = its.min_blob_size;
   }
+  std::erase_if(sizes, [](const auto& size) {
+    return size.second == Options::kAutoBlobSize;
+  });
   return sizes;
 }
 
@@ -53,6 +64,25 @@ TEST(SavedBlobSizes, AreUnknownIfTheFileIsMissingDamagedOrForeign) {
         heading + "min_blob_size = many\n", heading + "block_size = 4096\n"}) {
     EXPECT_EQ(SizesIn(text), Sizes{}) << text;
   }
+}
+
+TEST(StoredOptions, AFamilyWithoutSettingsIsOnlyTunedLikeTheDefaultOne) {
+  MemoryFileSystem files;
+  ASSERT_OK(files.CreateDirectory("/db"));
+  ASSERT_OK(
+      files.SetBytes(OptionsFileName("/db"), std::string(kOldOptionsHeading) +
+                                                 "block_size = 8192\n"
+                                                 "expire_after = 1h\n"
+                                                 "min_blob_size = 16\n"
+                                                 "[family \"dropped\"]\n"));
+  const StoredOptions stored = ReadStoredOptions(files, "/db", OldManifest());
+  ASSERT_OK(stored.error);
+  EXPECT_EQ(stored.options.expire_after, absl::Hours(1));
+  ASSERT_EQ(stored.options.column_families.size(), 1u);
+  const ColumnFamilyOptions& other = stored.options.column_families.at("other");
+  EXPECT_EQ(other.block_size, 8192u);
+  EXPECT_EQ(other.expire_after, absl::ZeroDuration());
+  EXPECT_EQ(other.min_blob_size, Options::kAutoBlobSize);
 }
 
 TEST(DumpedSettings, KeepTheCompressionAndReadThatOfOlderDumps) {
