@@ -101,13 +101,14 @@ class CompactionManager::Run {
         event_.status = status = Guarded([this] { return Compact(); });
         FreeCompressionContexts();  // The thread may now be idle for long.
         deps_.events.Post(EventKind::kCompactionCompleted, std::move(event_));
-        deps_.owner.LogMetrics(/*closing=*/false);
       }
       removal.emplace(deps_.cleaner);
       Quietly([&] { Finish(status); });
     }
     plan_.reset();  // It has kept the input files from being deleted.
     Quietly([&] { deps_.cleaner.DeleteObsoleteFiles(); });
+    // Now only reads keep obsolete files.
+    if (removal.has_value()) deps_.owner.LogMetrics(/*closing=*/false);
     MutexLock lock(deps_.mu);
     // More idle compactions would only add to what iterators hold.
     if (deps_.space.obsolete_bytes() != 0)
