@@ -85,7 +85,12 @@ Metrics MetricsReporter::GetMetrics(const Family* only, bool with_counters) {
 }
 
 void MetricsReporter::LogMetrics(bool closing) noexcept {
-  if (!closing) {
+  // The program may become idle, and then its last line must show the growth.
+  constexpr uint64_t kMinGrowth = uint64_t{1} << 20;
+  const uint64_t obsolete = deps_.versions.ObsoleteBytes();
+  const uint64_t logged =
+      logged_obsolete_bytes_.load(std::memory_order_relaxed);
+  if (!closing && obsolete < logged + logged / 4 + kMinGrowth) {
     const absl::Duration now = deps_.metrics.Now();
     int64_t next = next_metrics_.load(std::memory_order_relaxed);
     // Infinite: the clock has thrown an exception.
@@ -97,6 +102,7 @@ void MetricsReporter::LogMetrics(bool closing) noexcept {
       return;
     }
   }
+  logged_obsolete_bytes_.store(obsolete, std::memory_order_relaxed);
   Quietly([this] {
     deps_.options.info_log->Log(
         LogLevel::kInfo,

@@ -32,8 +32,8 @@ class MetricsReporter {
   // If `only` is null, returns the metrics of all families. The counters are
   // those of the MetricsRecorder, and reading them takes most of the time.
   Metrics GetMetrics(const Family* only, bool with_counters);
-  // Writes the metrics to the info log, unless that was done a short time ago
-  // and the database is not `closing`.
+  // Writes the metrics to the info log, unless that was done a short time ago,
+  // the obsolete files have not grown since, and the database is not `closing`.
   void LogMetrics(bool closing) noexcept;
 
  private:
@@ -44,6 +44,7 @@ class MetricsReporter {
   // When the metrics may be logged again, in microseconds of the monotonic
   // clock. Relaxed: the thread that changes it logs them.
   std::atomic<int64_t> next_metrics_{INT64_MIN};
+  std::atomic<uint64_t> logged_obsolete_bytes_{0};  // Relaxed: only a hint.
 };
 
 }  // namespace lissom

@@ -2,7 +2,7 @@
 // order. Code that treats all metrics alike loops over them, so a new metric
 // needs only a row here. A test fails if a row is missing.
 //
-// All names are released. `lissom stats --json` prints the first of each row.
+// All names are released. `lissom stats --json` uses the first of each row.
 #ifndef LISSOM_DB_METRICS_METRIC_FIELDS_H_
 #define LISSOM_DB_METRICS_METRIC_FIELDS_H_
 

@@ -11,8 +11,8 @@
 
 namespace lissom {
 
-// The minimum time between two lines, except for the last one, which Close
-// writes. A line is written only after a flush or compaction, whose own lines
+// The minimum time between two lines, except at Close and while obsolete files
+// pile up. A line is written only after a flush or compaction, whose own lines
 // are longer. So the log grows by less than half, and an idle database writes
 // no lines.
 inline constexpr absl::Duration kMetricsLineInterval = absl::Seconds(10);

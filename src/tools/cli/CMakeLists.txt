@@ -6,7 +6,7 @@ lissom_cold_sources(lissom_cli main.cc verb.cc checkpoint.cc compact.cc dump.cc 
   backup_verb.cc expiry.cc repair_verb.cc
   entries.cc families.cc format_flags.cc import_verb.cc load.cc load_target.cc man_page.cc merge.cc
   other_families.cc range_flags.cc read_meter.cc report_verb.cc saved_options.cc scan.cc server_directory.cc
-  shell.cc state.cc state_json.cc verify.cc walk.cc)
+  shell.cc state.cc state_json.cc stats.cc verify.cc walk.cc)
 set_target_properties(lissom_cli PROPERTIES OUTPUT_NAME lissom)
 target_link_libraries(lissom_cli PRIVATE
   lissom::db lissom::util lissom::terminal lissom::formats lissom::inspect lissom::report

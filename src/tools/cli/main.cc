@@ -8,6 +8,7 @@
 #include "src/tools/cli/report_verb.h"
 #include "src/tools/cli/shell.h"
 #include "src/tools/cli/state.h"
+#include "src/tools/cli/stats.h"
 #include "src/tools/cli/transfer.h"
 #include "src/tools/cli/verb.h"
 

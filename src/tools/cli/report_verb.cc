@@ -1,5 +1,7 @@
 #include "src/tools/cli/report_verb.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -19,6 +21,30 @@ struct Flags {
   bool force = false;
 };
 
+absl::StatusOr<ReportData> Collect(const Cli& cli, const std::string& family) {
+  LISSOM_ASSIGN_OR_RETURN(ReportData data,
+                          CollectReport(*FileSystem::Posix(), cli.directory(),
+                                        family, absl::Now()));
+  LookInside(cli.DbOptions(), &data);
+  return data;
+}
+
+absl::StatusOr<ReportData> CollectLargestOrNamed(const Cli& cli) {
+  if (cli.one_family()) return Collect(cli, cli.family());
+  LISSOM_ASSIGN_OR_RETURN(ReportData data, Collect(cli, ""));
+  if (!data.manifest.tables.empty() || !data.inside.has_value()) return data;
+  // All data is still in the WAL, so only the open database knows the sizes.
+  const auto entries = [](const ReportData::Other& other) -> uint64_t {
+    return other.inside ? other.inside->metrics.memtable_entries : 0;
+  };
+  const auto largest = std::ranges::max_element(data.others, {}, entries);
+  if (largest == data.others.end() ||
+      entries(*largest) <= data.inside->metrics.memtable_entries) {
+    return data;
+  }
+  return Collect(cli, largest->name);
+}
+
 absl::Status Report(Cli& cli, const Flags& flags) {
   if (flags.html.empty()) return UsageError("--html: the name is empty");
   const bool to_stdout = flags.html == "-";
@@ -30,10 +56,7 @@ absl::Status Report(Cli& cli, const Flags& flags) {
   }
   LISSOM_RETURN_IF_ERROR(cli.CheckFamily());
   const Signals signals;  // An interrupted report leaves no file.
-  LISSOM_ASSIGN_OR_RETURN(ReportData data,
-                          CollectReport(*FileSystem::Posix(), cli.directory(),
-                                        cli.family(), absl::Now()));
-  LookInside(cli.DbOptions(), &data);
+  LISSOM_ASSIGN_OR_RETURN(const ReportData data, CollectLargestOrNamed(cli));
   const std::string page = RenderReport(data);
   LISSOM_RETURN_IF_ERROR(signals.Check());
   if (to_stdout) {
@@ -50,7 +73,8 @@ void AddReport(Cli& cli) {
   Arguments verb = cli.AddVerb(
       {.name = "report",
        .what = "Write an HTML report on the database.",
-       .footer = "The page shows the LSM tree and the history recorded in LOG. "
+       .footer = "The page shows the LSM tree of the largest column family, or "
+                 "of --family, and\nthe history recorded in LOG. "
                  "It loads nothing and needs no script.",
        .family = true},
       [&cli, flags] { return Report(cli, *flags); });

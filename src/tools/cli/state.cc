@@ -17,32 +17,11 @@
 namespace lissom::tools {
 namespace {
 
-// Returns the metrics of the family that --family names, or else of the whole
-// database.
-absl::StatusOr<Metrics> MetricsOf(const Cli& cli, DB& db) {
-  if (!cli.one_family()) return db.GetMetrics();
-  LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(db));
-  return db.GetMetrics(family);
-}
-
 absl::StatusOr<std::string> PropertyOf(const Cli& cli, DB& db,
                                        const std::string& name) {
   if (!cli.one_family()) return db.GetProperty(name);
   LISSOM_ASSIGN_OR_RETURN(const ColumnFamily family, cli.FamilyIn(db));
   return db.GetProperty(family, name);
-}
-
-absl::Status Stats(Cli& cli) {
-  LISSOM_ASSIGN_OR_RETURN(const std::unique_ptr<DB> db, cli.OpenToRead());
-  if (cli.json()) {
-    LISSOM_ASSIGN_OR_RETURN(const Metrics metrics, MetricsOf(cli, *db));
-    cli.out().Write(MetricsJson(metrics));
-    return absl::OkStatus();
-  }
-  LISSOM_ASSIGN_OR_RETURN(const std::string text,
-                          PropertyOf(cli, *db, "lissom.stats"));
-  cli.out().Write(text);
-  return absl::OkStatus();
 }
 
 // Measures the live data. If it cannot be read, returns the estimates from the
@@ -76,26 +55,6 @@ std::string Summary(const Metrics& metrics, const LiveData& live) {
                     " of it deleted or overwritten data");
   }
   return text + "\n";
-}
-
-std::string LevelsTable(const Metrics& metrics) {
-  Table table(
-      {"level", "tables", "bytes", "keys and values", "target", "score"});
-  uint64_t raw_bytes = 0;
-  for (size_t level = 0; level < metrics.levels.size(); ++level) {
-    const LevelMetrics& m = metrics.levels[level];
-    raw_bytes += m.raw_bytes;
-    // A target of 1 means none.
-    if (m.tables == 0 && m.target_bytes <= 1) continue;
-    table.AddRow({absl::StrCat(level), WithCommas(m.tables), BytesText(m.bytes),
-                  BytesText(m.raw_bytes),
-                  m.target_bytes <= 1 ? "" : BytesText(m.target_bytes),
-                  absl::StrFormat("%.2f", m.score)});
-  }
-  table.AddLine();
-  table.AddRow({"all", WithCommas(metrics.tables),
-                BytesText(metrics.table_bytes), BytesText(raw_bytes), "", ""});
-  return table.ToString();
 }
 
 absl::Status Shape(Cli& cli) {
@@ -154,6 +113,26 @@ absl::Status Property(Cli& cli, const PropertyFlags& flags) {
 
 }  // namespace
 
+std::string LevelsTable(const Metrics& metrics) {
+  Table table(
+      {"level", "tables", "bytes", "keys and values", "target", "score"});
+  uint64_t raw_bytes = 0;
+  for (size_t level = 0; level < metrics.levels.size(); ++level) {
+    const LevelMetrics& m = metrics.levels[level];
+    raw_bytes += m.raw_bytes;
+    // A target of 1 means none.
+    if (m.tables == 0 && m.target_bytes <= 1) continue;
+    table.AddRow({absl::StrCat(level), WithCommas(m.tables), BytesText(m.bytes),
+                  BytesText(m.raw_bytes),
+                  m.target_bytes <= 1 ? "" : BytesText(m.target_bytes),
+                  absl::StrFormat("%.2f", m.score)});
+  }
+  table.AddLine();
+  table.AddRow({"all", WithCommas(metrics.tables),
+                BytesText(metrics.table_bytes), BytesText(raw_bytes), "", ""});
+  return table.ToString();
+}
+
 std::string FilesText(const Metrics& metrics) {
   std::string text =
       absl::StrCat(WithCommas(metrics.tables),
@@ -174,17 +153,6 @@ std::string FilesJson(const Metrics& metrics) {
                       ",\"blob_file_bytes\":", metrics.blob_file_bytes);
 }
 
-void AddStats(Cli& cli) {
-  cli.AddVerb({.name = "stats",
-               .what = "Print the statistics of the database.",
-               .footer = "Counters start when this command opens the database, "
-                         "so they cover only\nrecovery. Sizes, levels and "
-                         "estimates describe the whole database.",
-               .family = true,
-               .json = true},
-              [&cli] { return Stats(cli); });
-}
-
 void AddShape(Cli& cli) {
   cli.AddVerb({.name = "shape",
                .what = "Show the LSM tree: levels, tables, bytes, targets.",
@@ -198,6 +166,8 @@ void AddProperty(Cli& cli) {
   Arguments verb = cli.AddVerb(
       {.name = "property",
        .what = "Print one property, by lissom's, RocksDB's or LevelDB's name.",
+       .footer = "Counters start when this command opens the database. 'lissom "
+                 "stats' shows those\nof the writer.",
        .family = true,
        .json = true},
       [&cli, flags] { return Property(cli, *flags); });

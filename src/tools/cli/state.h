@@ -9,7 +9,6 @@
 
 namespace lissom::tools {
 
-void AddStats(Cli& cli);
 void AddShape(Cli& cli);
 void AddProperty(Cli& cli);
 void AddVerify(Cli& cli);
@@ -20,6 +19,9 @@ void AddRepair(Cli& cli);
 void AddFamilies(Cli& cli);
 void AddCreateFamily(Cli& cli);
 void AddDropFamily(Cli& cli);
+
+// A table with a row for each level.
+std::string LevelsTable(const Metrics& metrics);
 
 // "2 tables of 19.0 KiB", and " and 1 blob file of 4.0 MiB" if there are any.
 std::string FilesText(const Metrics& metrics);

@@ -1,8 +1,10 @@
 #include "src/tools/cli/state_json.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -18,11 +20,40 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-// Returns `json` with one more member for each of the fields.
+// Returns true if a metric is the same for a reader as for the writer.
+bool DescribesFiles(std::string_view metric) {
+  static constexpr std::string_view kMetrics[] = {"automatic_blob_file_bytes",
+                                                  "automatic_blob_files",
+                                                  "base_level",
+                                                  "blob_file_bytes",
+                                                  "blob_files",
+                                                  "bytes",
+                                                  "compression_ratio",
+                                                  "dead_blob_bytes",
+                                                  "estimated_keys",
+                                                  "estimated_live_bytes",
+                                                  "memtable_deletes",
+                                                  "memtable_entries",
+                                                  "min_log_number",
+                                                  "pending_compaction_bytes",
+                                                  "range_deletes",
+                                                  "raw_bytes",
+                                                  "score",
+                                                  "space_amplification",
+                                                  "table_bytes",
+                                                  "tables",
+                                                  "target_bytes",
+                                                  "wal_file_bytes",
+                                                  "wal_files"};
+  return std::ranges::find(kMetrics, metric) != std::end(kMetrics);
+}
+
+// Returns `json` with one more member for each field that describes files.
 template <typename Struct, size_t kCount>
 Json WithFields(Json json, const Struct& values,
                 const MetricField<Struct> (&fields)[kCount]) {
   for (const MetricField<Struct>& field : fields) {
+    if (!DescribesFiles(field.name)) continue;
     json[field.name] = std::visit(
         [&](auto member) { return Json(std::invoke(member, values)); },
         field.member);
@@ -43,19 +74,26 @@ std::string TextOf(const Json& json) { return json.dump(2) + "\n"; }
 
 }  // namespace
 
-std::string MetricsJson(const Metrics& m) {
+std::string StatsJson(const DatabaseStats& stats) {
+  const Metrics& m = stats.stored;
   Json json = WithFields({}, m, kMetricFields);
   for (size_t level = 0; level < m.levels.size(); ++level) {
     json["levels"].push_back(
         WithFields({{"level", level}}, m.levels[level], kLevelFields));
   }
-  for (size_t cause = 0; cause < m.stalls.size(); ++cause) {
-    const std::string name(StallCauseName(static_cast<StallCause>(cause)));
-    json["stalls"].push_back(
-        WithFields({{"cause", name}}, m.stalls[cause], kStallFields));
-  }
-  for (const TimedOperation& operation : kTimedOperations) {
-    json[operation.name] = WithFields({}, m.*operation.member, kLatencyFields);
+  json["directory"] = {{"bytes", stats.disk.total()},
+                       {"data_bytes", stats.disk.data_bytes},
+                       {"unused_bytes", stats.disk.unused_bytes},
+                       {"wal_bytes", stats.disk.wal_bytes},
+                       {"other_bytes", stats.disk.other_bytes},
+                       {"locked", stats.disk.has_writer}};
+  Json& writer = json["writer"];
+  if (stats.writer.has_value()) {
+    writer["age_seconds"] =
+        absl::ToInt64Seconds(stats.now - stats.writer->time);
+    for (const auto& [name, number] : stats.writer->numbers) {
+      writer[name] = number;
+    }
   }
   return TextOf(json);
 }

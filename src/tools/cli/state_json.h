@@ -11,14 +11,15 @@
 
 #include "db/version/manifest.h"
 #include "lissom/metrics.h"
+#include "src/tools/cli/stats.h"
 #include "src/tools/report/live_data.h"
 
 namespace lissom::tools {
 
-// The members have the names and the order of lissom/metrics.h. A ratio that
-// the struct computes is a member, too ("write_amplification"). Levels and
-// stalls are arrays of objects. Latencies are objects, in nanoseconds.
-std::string MetricsJson(const Metrics& metrics);
+// The members that describe files have the names of lissom/metrics.h. The
+// objects "directory" and "writer" follow them. The latter has the numbers from
+// the writer's line in LOG, and is null if there is none.
+std::string StatsJson(const DatabaseStats& stats);
 
 std::string ShapeJson(const Metrics& metrics, const LiveData& live);
 

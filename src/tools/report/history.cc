@@ -16,7 +16,6 @@ namespace {
 
 using Json = nlohmann::json;
 
-constexpr uint64_t kMaxLogBytes = uint64_t{128} << 20;
 constexpr size_t kWindowBytes = size_t{1} << 20;
 constexpr size_t kMaxLineBytes = 16384;  // InfoLog's own limit is much lower.
 // Plotted numbers are doubles, which are not exact above this.
@@ -142,6 +141,17 @@ absl::Status ForEachLine(const RandomAccessFile& file, uint64_t from,
   return absl::OkStatus();
 }
 
+std::optional<LoggedMetrics> LoggedMetricsOf(const std::string& line) {
+  const Json event = Json::parse(line, nullptr, /*allow_exceptions=*/false);
+  if (!event.is_object()) return std::nullopt;
+  LoggedMetrics logged = {.time = absl::FromUnixMicros(static_cast<int64_t>(
+                              NumberOf(event, "time_micros")))};
+  for (const auto& [name, value] : event.items()) {
+    if (value.is_number_unsigned()) logged.numbers[name] = AsNumber(value);
+  }
+  return logged;
+}
+
 // The part of a file that is to be read.
 struct LogPart {
   std::string path;
@@ -183,15 +193,17 @@ bool AddLine(std::string_view line, Session* session) {
   // reaches it again.
   const int64_t time = std::max(at, session->end);
   if (!AddEvent(event, time, session)) return false;
+  if (TextOf(event, "event") == "metrics") session->last_metrics = line;
   if (session->begin == 0) session->begin = time;
   session->end = time;
   return true;
 }
 
 absl::StatusOr<History> ReadHistory(FileSystem& files,
-                                    const std::string& directory) {
+                                    const std::string& directory,
+                                    uint64_t max_bytes) {
   std::vector<LogPart> parts;  // Newest first.
-  uint64_t left = kMaxLogBytes;
+  uint64_t left = max_bytes;
   // One name is free while the files move on, and after a crash at that time.
   for (int age = 0, missing = 0; missing < 2 && left > 0; ++age) {
     std::string path = OlderLogName(InfoLogFileName(directory), age);
@@ -207,6 +219,9 @@ absl::StatusOr<History> ReadHistory(FileSystem& files,
   History history;
   for (; !parts.empty(); parts.pop_back()) {
     LISSOM_RETURN_IF_ERROR(ReadLog(files, parts.back(), history.sessions));
+  }
+  if (!history.sessions.empty()) {
+    history.latest = LoggedMetricsOf(history.sessions.back().last_metrics);
   }
   history.cut = !history.sessions.empty() && history.sessions.front().cut;
   std::erase_if(history.sessions,

@@ -9,12 +9,15 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "lissom/event_listener.h"
 #include "lissom/file_system.h"
 #include "lissom/metrics.h"
@@ -51,6 +54,18 @@ struct MetricsPoint {
   std::array<uint64_t, kStallCauses> stall_micros{};
 };
 
+// All single numbers in a line of metrics, by their names.
+struct LoggedMetrics {
+  absl::Time time = absl::UnixEpoch();
+  std::map<std::string, uint64_t, std::less<>> numbers = {};
+
+  std::optional<uint64_t> Get(std::string_view name) const {
+    const auto found = numbers.find(name);
+    if (found == numbers.end()) return std::nullopt;
+    return found->second;
+  }
+};
+
 // An error of background work.
 struct BackgroundFailure {
   int64_t at = 0;
@@ -67,21 +82,25 @@ struct Session {
   std::vector<MetricsPoint> points = {};
   // The last one, unless background work has succeeded since.
   std::optional<BackgroundFailure> failure = std::nullopt;
-  bool cut = false;  // Its beginning is missing.
+  std::string last_metrics = {};  // The JSON text of the last point.
+  bool cut = false;               // Its beginning is missing.
 };
 
 struct History {
   std::vector<Session> sessions;  // Oldest first; only those with events.
   bool cut = false;               // Earlier events are missing.
+  // Nullopt if the most recent writer has not logged its metrics.
+  std::optional<LoggedMetrics> latest = std::nullopt;
 };
 
 // Adds one line of a LOG to the session. Returns false if it is no known event.
 bool AddLine(std::string_view line, Session* session);
 
-// Reads the last 128 MiB of LOG and of the files before it. A missing file
+// Reads the last `max_bytes` of LOG and of the files before it. A missing file
 // gives no session. Read errors are returned unchanged.
 absl::StatusOr<History> ReadHistory(FileSystem& files,
-                                    const std::string& directory);
+                                    const std::string& directory,
+                                    uint64_t max_bytes = uint64_t{128} << 20);
 
 }  // namespace lissom::tools
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "src/tools/output.h"
 #include "src/tools/report/html.h"
 #include "src/tools/report/sections.h"
+#include "src/tools/report/writer_facts.h"
 #include "src/tools/text.h"
 #include "util/error.h"
 #include "util/status_macros.h"
@@ -96,8 +98,14 @@ absl::Status CheckTarget(FileSystem& files, const std::string& path,
       path, ": exists and is not a report; --force overwrites it"));
 }
 
-std::vector<ReportData::Other> OthersThan(const std::string& name,
-                                          const ManifestState& manifest) {
+uint64_t BytesOfTables(const ReportData::Other& family) {
+  uint64_t bytes = 0;
+  for (const VersionEdit::NewTable& added : family.tables)
+    bytes += added.table.size + added.table.blob_bytes;
+  return bytes;
+}
+
+std::vector<ReportData::Other> FamiliesBySize(const ManifestState& manifest) {
   std::map<uint32_t, ReportData::Other> by_id;
   by_id[0].name = "default";  // The manifest has no name for it.
   for (const VersionEdit::Family& family : manifest.families) {
@@ -107,18 +115,14 @@ std::vector<ReportData::Other> OthersThan(const std::string& name,
   for (const VersionEdit::NewTable& added : manifest.tables) {
     by_id[added.table.family].tables.push_back(added);
   }
-  std::vector<ReportData::Other> others;
+  std::multimap<uint64_t, ReportData::Other, std::greater<>> by_size;
   for (auto& [id, family] : by_id) {
-    if (family.name != name) others.push_back(std::move(family));
+    const uint64_t bytes = BytesOfTables(family);
+    by_size.emplace(bytes, std::move(family));
   }
-  return others;
-}
-
-uint64_t BytesOfTables(const ReportData::Other& family) {
-  uint64_t bytes = 0;
-  for (const VersionEdit::NewTable& added : family.tables)
-    bytes += added.table.size + added.table.blob_bytes;
-  return bytes;
+  std::vector<ReportData::Other> families;
+  for (auto& [bytes, family] : by_size) families.push_back(std::move(family));
+  return families;
 }
 
 ReportData::Inside LookInto(DB& db, const Options& options,
@@ -176,19 +180,32 @@ std::string FamilyNote(const ReportData& data) {
   if (data.others.empty()) return "";
   const size_t named = std::min<size_t>(data.others.size(), 10);
   std::string html = absl::StrCat(
-      "<p class=\"soft\">The verdict covers the whole database. The keys, "
+      "<p class=\"soft note\">The verdict covers the whole database. The keys, "
       "tables and levels below belong to <code>",
       KeyText(data.family, 80),
       "</code>; <code>--family</code> draws another: ");
   for (size_t i = 0; i < named; ++i) {
-    absl::StrAppend(&html, i == 0 ? "" : ", ",
-                    KeyText(data.others[i].name, 80));
+    absl::StrAppend(&html, i == 0 ? "" : ", ", KeyText(data.others[i].name, 80),
+                    " (", BytesText(BytesOfTables(data.others[i])), ")");
   }
   if (named < data.others.size()) {
     absl::StrAppend(&html, " and ", Commas(data.others.size() - named),
                     " more");
   }
   return html + ".</p>\n";
+}
+
+std::string WriterSection(const ReportData& data) {
+  std::string html =
+      "<section id=\"writer\"><h2>Directory and writer</h2>\n<p class=\"soft\">"
+      "These figures cover all column families. The writer counts from the "
+      "time when it opened the database.</p>\n<dl>\n";
+  for (const Fact& fact :
+       WriterFacts(data.disk, data.history.latest, data.made)) {
+    absl::StrAppend(&html, "<dt>", fact.label, "</dt><dd>", fact.text,
+                    "</dd>\n");
+  }
+  return html + "</dl></section>\n";
 }
 
 }  // namespace
@@ -223,8 +240,14 @@ absl::StatusOr<ReportData> CollectReport(FileSystem& files,
   ReportData data{.directory = directory, .family = family, .made = now};
   LISSOM_ASSIGN_OR_RETURN(data.manifest,
                           ReadManifestBesideWriter(files, directory));
-  data.others = OthersThan(family, data.manifest);
-  LISSOM_RETURN_IF_ERROR(KeepFamily(family, &data.manifest));
+  LISSOM_ASSIGN_OR_RETURN(data.disk,
+                          MeasureDiskUse(files, directory, data.manifest));
+  data.others = FamiliesBySize(data.manifest);
+  if (family.empty()) data.family = data.others.front().name;
+  std::erase_if(data.others, [&data](const ReportData::Other& other) {
+    return other.name == data.family;
+  });
+  LISSOM_RETURN_IF_ERROR(KeepFamily(data.family, &data.manifest));
   LISSOM_RETURN_IF_ERROR(CountLogs(files, &data));
   LISSOM_ASSIGN_OR_RETURN(data.history, ReadHistory(files, directory));
   return data;
@@ -267,7 +290,7 @@ std::string RenderReport(const ReportData& data) {
       " · manifest ", data.manifest.manifest_number, " · keys ordered by ",
       KeyText(data.manifest.comparator, 80), "</p></header>\n",
       VerdictSection(data), FamilyNote(data), Tiles(data), TreeSection(data),
-      LevelsSection(data), WriteAmplificationSection(data),
+      LevelsSection(data), WriterSection(data), WriteAmplificationSection(data),
       HistorySection(data),
       "<footer class=\"soft\">Nothing in the database was changed. Times are "
       "UTC; sizes are those of files.</footer>\n"

@@ -20,6 +20,7 @@
 #include "db/version/manifest.h"
 #include "lissom/file_system.h"
 #include "lissom/metrics.h"
+#include "src/tools/report/disk_use.h"
 #include "src/tools/report/history.h"
 #include "src/tools/report/live_data.h"
 
@@ -37,6 +38,7 @@ struct ReportData {
   ManifestState manifest = {};
   uint64_t log_files = 0;  // Of the WAL: what is not in tables yet.
   uint64_t log_bytes = 0;
+  DiskUse disk = {};
   History history = {};
   // What opening the database to read has shown. It is nullopt if the database
   // was not opened, because one of its comparators is unknown.
@@ -47,7 +49,8 @@ struct ReportData {
     std::optional<LiveData> live = std::nullopt;
   };
   std::optional<Inside> inside = std::nullopt;
-  // The other column families. They are not drawn, but the verdict covers them.
+  // The other column families, largest first. They are not drawn, but the
+  // verdict covers them.
   struct Other {
     std::string name = {};
     bool has_operands = false;
@@ -68,7 +71,8 @@ absl::Status KeepFamily(const std::string& name, ManifestState* manifest);
 
 // Reads manifest and LOG of a database, which may be open elsewhere. Changes
 // nothing. kInvalidArgument: no database is there. kDataLoss: it is damaged.
-// kFailedPrecondition: there is no such column family.
+// kFailedPrecondition: there is no such column family. An empty `family`
+// chooses the one with the largest files.
 absl::StatusOr<ReportData> CollectReport(FileSystem& files,
                                          const std::string& directory,
                                          const std::string& family,

@@ -1,6 +1,7 @@
 // The verdict at the top of a report: is the database healthy, and if not, what
 // is wrong, and what to do about it.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -117,13 +118,30 @@ void AddWaste(const ReportData& data, const Part& part,
   constexpr double kWorthIt = 0.3;
   const uint64_t dead = live.file_bytes - live.bytes;
   if (live.DeadShare() < kWorthIt || dead < kSmallBytes) return;
+  const std::optional<LoggedMetrics>& logged = data.history.latest;
+  const uint64_t snapshots =
+      data.disk.has_writer && logged ? logged->Get("snapshots").value_or(0) : 0;
+  const std::string remedy =
+      snapshots == 0
+          ? absl::StrCat("Compactions remove it eventually; ",
+                         Command("compact", data), " removes it now.")
+          : absl::StrCat(
+                "Snapshots may keep it: ", AgeText(data.made - logged->time),
+                " ago, the writer had ", Commas(snapshots),
+                ". Compactions can remove it once the program has "
+                "released its old snapshots.");
   findings->push_back(
       {false, "Disk space can be freed",
        absl::StrCat(part.where, live.exact ? "" : "About ", BytesText(dead),
                     " of ", BytesText(live.file_bytes),
-                    " is deleted or overwritten data. Compactions remove it "
-                    "eventually; ",
-                    Command("compact", data), " removes it now.")});
+                    " is deleted or overwritten data. ", remedy)});
+}
+
+void AddUnusedFiles(const ReportData& data, std::vector<Finding>* findings) {
+  const std::string text =
+      ExplainUnusedFiles(data.disk, data.history.latest, data.made);
+  if (text.empty()) return;
+  findings->push_back({false, "Unused files take disk space", text});
 }
 
 // What was looked at, when nothing is wrong.
@@ -169,6 +187,7 @@ std::vector<Finding> FindingsOf(const ReportData& data) {
   const std::vector<Part> parts = PartsOf(data);
   for (const Part& part : parts) AddError(data, part, &findings);
   AddFailure(data, &findings);
+  AddUnusedFiles(data, &findings);
   for (const Part& part : parts) AddBacklog(data, part, &findings);
   for (const Part& part : parts) AddWaste(data, part, &findings);
   std::stable_partition(findings.begin(), findings.end(),

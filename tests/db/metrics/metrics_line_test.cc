@@ -44,12 +44,13 @@ TEST(MetricsLine, IsNeverCutByTheLog) {
   constexpr uint64_t kMax = std::numeric_limits<uint64_t>::max();
   Metrics m;
   m.keys_written = m.bytes_written = m.wal_bytes = m.wal_syncs = m.seeks =
-      m.multiget_keys = m.memtable_hits = m.filter_useful =
-          m.filter_false_positives = m.block_cache_hits = m.block_cache_misses =
-              m.block_cache_usage = m.block_cache_capacity = m.flush_bytes =
-                  m.compaction_read_bytes = m.compaction_written_bytes =
-                      m.estimated_live_bytes = m.pending_compaction_bytes =
-                          kMax;
+      m.open_iterators = m.snapshots = m.obsolete_bytes = m.multiget_keys =
+          m.memtable_hits = m.filter_useful = m.filter_false_positives =
+              m.block_cache_hits = m.block_cache_misses = m.block_cache_usage =
+                  m.block_cache_capacity = m.flush_bytes =
+                      m.compaction_read_bytes = m.compaction_written_bytes =
+                          m.estimated_live_bytes = m.pending_compaction_bytes =
+                              kMax;
   for (LevelMetrics& level : m.levels) {
     level.tables = level.bytes = level.written_bytes = level.get_hits = kMax;
   }
