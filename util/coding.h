@@ -5,6 +5,7 @@
 #ifndef LISSOM_UTIL_CODING_H_
 #define LISSOM_UTIL_CODING_H_
 
+#include <bit>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -59,7 +60,7 @@ inline uint64_t BigEndianHead(std::string_view bytes) {
     };
     head = byte_at(0) | byte_at(size / 2) | byte_at(size - 1);
   }
-  return __builtin_bswap64(head);
+  return std::byteswap(head);
 }
 
 // Writes `v` at `to`, where kMaxVarint64Bytes of room are needed. Returns the

@@ -3,6 +3,7 @@
 #ifndef LISSOM_BENCHMARKS_COMPARE_BYTE_BUILDER_H_
 #define LISSOM_BENCHMARKS_COMPARE_BYTE_BUILDER_H_
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -33,7 +34,7 @@ class ByteBuilder {
     return *this;
   }
   ByteBuilder& BigEndian(uint64_t number) {
-    AppendFixed64(&bytes_, __builtin_bswap64(number));
+    AppendFixed64(&bytes_, std::byteswap(number));
     return *this;
   }
   // Appends bytes that do not compress. The seed determines them.

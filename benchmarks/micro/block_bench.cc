@@ -2,6 +2,7 @@
 // of 4 KiB in 64 MiB, each key of 16 bytes and value of 100: ours with a shared
 // prefix, ours with whole keys, and the classic restart block. The counter
 // bytes_per_entry is what a layout pays for its speed.
+#include <bit>
 #include <cstdio>
 #include <memory>
 #include <string>
@@ -31,7 +32,7 @@ std::string KeyOf(uint64_t n, int64_t shape) {
                   static_cast<unsigned long long>(n));
     return key;
   }
-  const uint64_t big_endian = __builtin_bswap64(n);
+  const uint64_t big_endian = std::byteswap(n);
   std::string bytes(reinterpret_cast<const char*>(&big_endian), 8);
   return bytes + "00000000";
 }

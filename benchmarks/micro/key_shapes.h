@@ -3,6 +3,7 @@
 #ifndef LISSOM_BENCHMARKS_MICRO_KEY_SHAPES_H_
 #define LISSOM_BENCHMARKS_MICRO_KEY_SHAPES_H_
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -62,7 +63,7 @@ inline constexpr KeyShape kUrlKeys = {
     }};
 inline constexpr KeyShape kIntegerKeys = {
     "integers", [](KeyDraw d) {
-      const uint64_t n = __builtin_bswap64(d.Number());
+      const uint64_t n = std::byteswap(d.Number());
       return std::string(reinterpret_cast<const char*>(&n), sizeof n);
     }};
 inline constexpr KeyShape kLongPrefixKeys = {

@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -98,7 +99,7 @@ class NodeStore {
     // the first of them belong to the entry's header.
     const auto begin = static_cast<ptrdiff_t>(prefix_size);
     const ptrdiff_t from = std::min<ptrdiff_t>(begin, std::ssize(key) - 8);
-    const uint64_t word = __builtin_bswap64(DecodeFixed64(key.data() + from));
+    const uint64_t word = std::byteswap(DecodeFixed64(key.data() + from));
     return (word * kShift[begin - from]) ^ head_mask_;
   }
   // Does `key` begin with the prefix of `node`? This needs no call, so a loop

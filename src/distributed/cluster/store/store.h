@@ -13,6 +13,7 @@
 #ifndef LISSOM_SRC_DISTRIBUTED_CLUSTER_STORE_STORE_H_
 #define LISSOM_SRC_DISTRIBUTED_CLUSTER_STORE_STORE_H_
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <forward_list>
@@ -50,8 +51,8 @@ class Store {
   struct KeyLess {
     bool operator()(const std::string& a, const std::string& b) const {
       if (a.size() < 8 || b.size() < 8) return a < b;
-      const uint64_t head_a = __builtin_bswap64(DecodeFixed64(a.data()));
-      const uint64_t head_b = __builtin_bswap64(DecodeFixed64(b.data()));
+      const uint64_t head_a = std::byteswap(DecodeFixed64(a.data()));
+      const uint64_t head_b = std::byteswap(DecodeFixed64(b.data()));
       return head_a != head_b ? head_a < head_b : a < b;
     }
   };
