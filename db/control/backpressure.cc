@@ -520,7 +520,7 @@ absl::Status Backpressure::MakeRoom(const WaitLimit& wait_limit,
       Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
       if (keyspace == nullptr || !budget_.IsStopped(*keyspace)) continue;
       budget_.NoteStopped();
-      return SentBackError();
+      return request->SendBack();
     }
   }
   const Keyspaces due = budget_.TakeDue(request);

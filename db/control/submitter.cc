@@ -79,7 +79,7 @@ Submitter::Submitter(const DbDeps& deps, uint64_t database,
                             ? deps_.writes.Write(request)
                             : Enqueue(batch, request, terms);
   if (!status.ok()) [[unlikely]] {
-    if (IsSentBack(status)) status = Enqueue(batch, request, terms);
+    if (request.TakeSentBack()) status = Enqueue(batch, request, terms);
     if (!status.ok()) return status;
   }
   if (request.disable_wal) deps_.space.AddUnlogged(request.bytes());
@@ -254,7 +254,7 @@ absl::Status Submitter::PutLarge(const WriteOptions& options,
       LISSOM_SYNC_POINT("Submitter:Passed");
     }
     absl::Status status = deps_.writes.Write(request);
-    if (!IsSentBack(status)) return status;
+    if (!request.TakeSentBack()) return status;
     // Transactions must not wait for the pass of a write that is stopped.
     if (pass.has_value()) request.honours_locks = false;
     pass.reset();

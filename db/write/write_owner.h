@@ -22,8 +22,8 @@ class WriteOwner {
   // Makes room for `request`, because a memtable or the WALs are full, the
   // batch is large, or NeedRoom was called. It may wait, and may give the write
   // path a new memtable and WAL. An error fails only the leader's own write. If
-  // only the column families of `request` lack room, it returns SentBackError()
-  // instead of waiting.
+  // only the column families of `request` lack room, it returns
+  // request.SendBack() instead of waiting.
   virtual absl::Status MakeRoom(const WaitLimit& wait_limit,
                                 const WriteRequest& request) = 0;
   // The memtable of the default column family has grown by an eighth, or the

@@ -76,7 +76,7 @@ class WritePath final : private GroupCommitter {
   // Applies a batch atomically. kFailedPrecondition: an earlier failure has
   // latched. kCancelled: the logs were closed. kUnavailable (no_slowdown) or
   // kDeadlineExceeded (timeout): the write would have to wait longer than it
-  // may; nothing was written. It may also return SentBackError().
+  // may; nothing was written. It may also return request.SendBack().
   absl::Status Write(const WriteRequest& request);
 
   // Writes must not go to the queue directly, but through Write.

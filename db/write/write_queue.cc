@@ -66,9 +66,9 @@ absl::Status WriteQueue::Write(const WriteRequest& request) {
       absl::Status status = AwaitHold(writer);
       if (!status.ok()) return status;
     }
-    if (requires_locks() && !request.honours_locks) return SentBackError();
+    if (requires_locks() && !request.honours_locks) return request.SendBack();
   }
-  if (IsOutOfDate(request)) return SentBackError();
+  if (IsOutOfDate(request)) return request.SendBack();
   if (!Join(writer)) return writer.status;
   // A large write would wait for others that cannot join.
   const bool gathers = request.sync && request.bytes() <= kSmallBatchBytes &&

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
@@ -54,7 +55,8 @@ struct WriteRequest {
   // Nothing reads the batch after its insert, which may free its pages.
   bool releases_batch = false;
   mutable bool has_released_batch = false;  // Such an insert has begun.
-  mutable uint64_t first_sequence = 0;      // Set when it is logged.
+  mutable bool is_sent_back = false;
+  mutable uint64_t first_sequence = 0;  // Set when it is logged.
   WaitLimit wait_limit = {};
   // If the batch changes other column families than the default one: what
   // WriteQueue::drops returned before it was checked that these families exist.
@@ -67,19 +69,21 @@ struct WriteRequest {
   size_t range_tree_bytes = 0;
   const WriteCheck* check = nullptr;  // Null: there is none.
 
+  // Returns the error for a write that must be admitted again. Nothing was
+  // written, because a column family was dropped since `drops` was read, the
+  // request must honour locks, or one of its column families has no room.
+  absl::Status SendBack() const {
+    is_sent_back = true;
+    return absl::AbortedError("the write must be admitted again");
+  }
+  // Says whether the last error came from SendBack, and forgets that.
+  bool TakeSentBack() const { return std::exchange(is_sent_back, false); }
+
   bool changes_only_default_family() const { return drops == 0; }
   size_t bytes() const { return batch.size() + large_value.size(); }
   // An estimate of what the batch adds to the memtables.
   size_t memtable_bytes() const { return bytes() + range_tree_bytes; }
 };
-
-// The status of a write that must be admitted again; nothing was written. A
-// column family was dropped since WriteRequest::drops was read, the request
-// must honour locks, or one of its column families has no room.
-inline absl::Status SentBackError() { return absl::AbortedError(""); }
-inline bool IsSentBack(const absl::Status& status) {
-  return absl::IsAborted(status) && status.message().empty();
-}
 
 }  // namespace lissom
 

@@ -150,7 +150,7 @@ absl::Status DbParts::Put(std::string_view key, std::string_view value,
   while (true) {
     absl::Status status = hooks.admit(batch, request);
     if (status.ok()) status = writes->Write(request);
-    if (!IsSentBack(status)) return status;
+    if (!request.TakeSentBack()) return status;
   }
 }
 

@@ -170,7 +170,6 @@ TEST_F(WriteFamiliesTest, ADropEndsBatchesThatWereCheckedBeforeIt) {
   path_->queue().NoteDrop();
   const absl::Status status = Write(request);
   EXPECT_TRUE(absl::IsAborted(status)) << status;
-  EXPECT_EQ(status.message(), "");
   EXPECT_EQ(sent_back_.load(), 1);
   EXPECT_EQ(appends(), 0u);
   EXPECT_EQ(visible(), 0u);

@@ -164,7 +164,7 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
   }
   absl::Status Write(const WriteRequest& request) {
     absl::Status status = path_->Write(request);
-    if (IsSentBack(status)) ++sent_back_;
+    if (request.TakeSentBack()) ++sent_back_;
     return status;
   }
   static WriteRequest RequestOf(const WriteBatch& batch, bool sync = false) {
@@ -285,7 +285,7 @@ class WritePathTest : public ::testing::Test, protected WriteOwner {
       std::make_shared<HookedComparator>();
   std::function<absl::Status()> make_room_;
   int made_room_ = 0;
-  std::atomic<int> sent_back_{0};  // Writes with SentBackError().
+  std::atomic<int> sent_back_{0};  // Writes that were sent back.
   bool asked_to_seal_ = false;
   WaitLimit last_wait_limit_;
   uint64_t max_wal_bytes_ = 0;
