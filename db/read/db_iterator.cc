@@ -17,6 +17,7 @@
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
 #include "table/merging_iterator.h"
+#include "util/binding_iterator.h"
 #include "util/check.h"
 #include "util/guarded.h"
 
@@ -30,7 +31,7 @@ constexpr int kStepsBeforeSeek = 8;
 // skipped entries.
 constexpr uint64_t kStepsPerLook = 256;
 
-class DbIterator final : public Iterator {
+class DbIterator final : public BindingIterator {
  public:
   DbIterator(std::shared_ptr<IteratorCore> core,
              std::function<absl::StatusOr<ReadPoint>()> refresh,
@@ -180,6 +181,15 @@ class DbIterator final : public Iterator {
     });
     Released(/*ends=*/false);
     return status();
+  }
+
+  void SetBounds(const ReadOptions& options) override {
+    valid_ = false;
+    if (!core_->mark.open()) return;  // The next seek fails.
+    DropInner();
+    bounds_ = KeyBoundsOf(core_->order, options);
+    table_options_.lower_bound = bounds_.lower ? &*bounds_.lower : nullptr;
+    table_options_.upper_bound = bounds_.upper ? &*bounds_.upper : nullptr;
   }
 
  private:
@@ -726,8 +736,8 @@ class DbIterator final : public Iterator {
 
   const std::shared_ptr<IteratorCore> core_;
   std::function<absl::StatusOr<ReadPoint>()> refresh_;
-  const KeyBounds bounds_;
-  const TableReadOptions table_options_;
+  KeyBounds bounds_;
+  TableReadOptions table_options_;
   const bool has_deadline_;
   const bool allows_unprepared_;
   const bool ignores_range_deletes_;
