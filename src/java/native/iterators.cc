@@ -3,6 +3,7 @@
 #include <memory>
 #include <string_view>
 
+#include "absl/cleanup/cleanup.h"
 #include "src/java/native/arguments.h"
 #include "src/rocksdb/read/iterator.h"
 #include "src/rocksdb/written.h"
@@ -44,13 +45,29 @@ size_t Bring(std::string_view part, size_t offset, Room& room) {
 }
 
 // The bounds have no data unless they may have changed.
+void OfferBounds(c::FollowedOptions& followed, std::string_view lower,
+                 std::string_view upper) {
+  if (lower.data() == nullptr && upper.data() == nullptr) return;
+  followed.given = std::make_shared<c::Bounds>(c::Bounds{lower, upper});
+}
+
+// A Java iterator shows at most one batch.
 int MoveIterator(rocksdb_iterator_t* handle, int move, std::string_view target,
-                 std::string_view lower, std::string_view upper, Room* room) {
-  if (lower.data() != nullptr || upper.data() != nullptr) {
-    handle->given_bounds = std::make_shared<c::Bounds>(c::Bounds{lower, upper});
+                 std::string_view lower, std::string_view upper,
+                 std::string_view batch_lower, std::string_view batch_upper,
+                 Room* room) {
+  {
+    // The bytes of the bounds last only for this call.
+    const absl::Cleanup forget_bounds = [handle] {
+      handle->of_database.given.reset();
+      for (c::FollowedOptions& batch : handle->of_batches) batch.given.reset();
+    };
+    OfferBounds(handle->of_database, lower, upper);
+    for (c::FollowedOptions& batch : handle->of_batches) {
+      OfferBounds(batch, batch_lower, batch_upper);
+    }
+    MakeMove(handle, static_cast<Move>(move), target);
   }
-  MakeMove(handle, static_cast<Move>(move), target);
-  handle->given_bounds.reset();
   handle->database->CheckRefusal();
   if (!handle->IsValid()) {
     c::IterGetError(handle);

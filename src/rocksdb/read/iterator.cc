@@ -1,6 +1,8 @@
 #include "src/rocksdb/read/iterator.h"
 
+#include <algorithm>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -8,6 +10,7 @@
 #include "src/rocksdb/read/iterator_layers.h"
 #include "src/rocksdb/read/prefix_iterator.h"
 #include "src/rocksdb/written.h"
+#include "util/binding_iterator.h"
 
 rocksdb_iterator_t::~rocksdb_iterator_t() {
   // lissom takes an unread error for a mistake, and RocksDB does not.
@@ -31,38 +34,36 @@ ReadOptions WithBounds(const rocksdb_readoptions_t& given,
 }
 
 // Gives the handle a new iterator, with the layers that its options ask for.
-// `snapshot` owns that of the options, if they have one. Returns the iterator
-// that the handle had, or null.
-std::unique_ptr<Iterator> Begin(rocksdb_iterator_t& handle,
-                                std::shared_ptr<const Snapshot> snapshot) {
+// `snapshot` may be null.
+void Begin(rocksdb_iterator_t& handle, const Snapshot* snapshot) {
   DB& db = *handle.database->db;
+  ReadOptions& options = handle.of_database.options;
+  options.snapshot = snapshot;
   std::unique_ptr<Iterator> iterator;
   const VersionIterator* versions = nullptr;
   if (const auto& history = handle.family->history) {
     if (handle.versions != nullptr) handle.window = handle.versions->window();
-    auto made = std::make_unique<VersionIterator>(*history, handle.options,
-                                                  handle.window);
+    auto made =
+        std::make_unique<VersionIterator>(*history, options, handle.window);
     versions = made.get();
     iterator = std::move(made);
+  } else {
+    iterator = db.NewIterator(options, handle.family->handle);
+    Check(iterator->status());
+  }
+  if (handle.is_tailing) {
+    iterator =
+        WithLaterWrites(std::move(iterator), db, *handle.family->comparator);
   }
   if (handle.stays_in_prefix) {
-    iterator =
-        WithinPrefix(db, handle.family, handle.options, std::move(snapshot),
-                     handle.is_tailing, std::move(iterator));
-  } else if (iterator == nullptr) {
-    iterator = db.NewIterator(handle.options, handle.family->handle);
-    Check(iterator->status());
-    if (handle.is_tailing) {
-      iterator =
-          WithLaterWrites(std::move(iterator), db, *handle.family->comparator);
-    }
+    iterator = WithinPrefix(std::move(iterator), handle.family, options);
   }
   if (const auto& statistics = handle.database->statistics) {
     iterator = WithStatistics(std::move(iterator), statistics);
   }
   if (handle.iterator != nullptr) handle.iterator->status().IgnoreError();
   handle.versions = versions;
-  return std::exchange(handle.iterator, std::move(iterator));
+  handle.iterator = std::move(iterator);
 }
 
 // `moment` is for options without a snapshot. It may be null.
@@ -74,8 +75,7 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
   handle->database = &database;
   handle->family = database.FamilyOf(family);
   try {
-    handle->options = WithBounds(given, *handle->family);
-    handle->given_bounds = given.bounds;
+    handle->of_database = {WithBounds(given, *handle->family), given.bounds};
     handle->is_tailing = given.tailing != 0;
     std::shared_ptr<const Snapshot> snapshot;
     if (!handle->is_tailing) {
@@ -84,12 +84,6 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
       if (snapshot == nullptr && given.ready.snapshot != nullptr) {
         Reject("the snapshot of the options was released");
       }
-    }
-    handle->options.snapshot = snapshot.get();
-    if (given.bounds != nullptr) {
-      handle->snapshot = snapshot;
-      handle->sequence = snapshot != nullptr ? snapshot->sequence()
-                                             : database.db->LatestSequence();
     }
     const rocksdb_options_t& options = handle->family->options;
     if (given.prefix_same_as_start != 0 && options.may_lack_prefix_extractor) {
@@ -108,7 +102,7 @@ std::unique_ptr<rocksdb_iterator_t> NewIterator(
     if (given.pin_data != 0) {
       handle->pinned = std::make_unique<std::set<std::string, std::less<>>>();
     }
-    Begin(*handle, std::move(snapshot));
+    Begin(*handle, snapshot.get());
   } catch (...) {
     handle->mark.SetToException();
   }
@@ -120,72 +114,37 @@ void AddBatch(rocksdb_iterator_t& handle, BatchIndex& index,
               const rocksdb_readoptions_t* options) try {
   if (handle.mark.is_set()) return;
   if (handle.versions != nullptr) RefuseWithTimestamps("a read of a batch");
-  handle.has_batch = true;
-  const ReadOptions bounds =
-      options ? WithBounds(*options, *handle.family) : ReadOptions();
+  FollowedOptions& bounds = handle.of_batches.emplace_front();
+  if (options != nullptr) {
+    bounds = {WithBounds(*options, *handle.family), options->bounds};
+  }
   handle.iterator->status().IgnoreError();  // In case the next line throws.
-  handle.iterator =
-      WithBatch(std::move(handle.iterator), handle.family, bounds, index);
+  handle.iterator = WithBatch(std::move(handle.iterator), handle.family,
+                              bounds.options, index);
 } catch (...) {
   handle.mark.SetToException();
 }
 
 bool HasNewBounds(const rocksdb_iterator_t& handle) {
-  const Bounds* const now = handle.given_bounds.get();
-  const auto differs = [](const std::optional<std::string>& copy,
-                          std::string_view bound) {
-    return copy.has_value() && bound.data() != nullptr && *copy != bound;
-  };
-  return now != nullptr &&
-         (differs(handle.options.iterate_lower_bound, now->lower) ||
-          differs(handle.options.iterate_upper_bound, now->upper));
+  return handle.of_database.HasNewBounds() ||
+         (!handle.of_batches.empty() &&
+          std::ranges::any_of(handle.of_batches,
+                              &FollowedOptions::HasNewBounds));
 }
 
-void TakeNewBounds(rocksdb_iterator_t& handle) {
-  const auto take = [](std::optional<std::string>& copy,
-                       std::string_view bound) {
-    if (copy.has_value() && bound.data() != nullptr) copy = bound;
-  };
-  take(handle.options.iterate_lower_bound, handle.given_bounds->lower);
-  take(handle.options.iterate_upper_bound, handle.given_bounds->upper);
-}
-
-// Returns a snapshot with which a new iterator shows what the handle does, or
-// null. A compaction filter changes keys even under a snapshot.
-std::shared_ptr<const Snapshot> SnapshotOf(const rocksdb_iterator_t& handle) {
-  const rocksdb_options_t& options = handle.family->options;
-  if (options.filter.has_value() || options.filter_factory != nullptr)
-    return nullptr;
-  if (auto snapshot = handle.snapshot.lock()) return snapshot;
-  const std::shared_ptr<const Snapshot> now =
-      handle.database->db->GetSnapshot();
-  return now != nullptr && now->sequence() == handle.sequence ? now : nullptr;
-}
-
-// RocksDB's iterators follow later changes of their bounds, from the next seek
-// on. lissom's cannot, so a new one takes over, if it can show the same moment.
-// Returns the old one, because the target of the seek may be its key.
-[[gnu::noinline]] std::unique_ptr<Iterator> FollowBounds(
-    rocksdb_iterator_t& handle) {
-  if (!handle.is_tailing) handle.kept_snapshot = SnapshotOf(handle);
-  if (handle.has_batch ||
-      (!handle.is_tailing && handle.kept_snapshot == nullptr)) {
-    Refuse(
-        "new bounds for an iterator that exists, unless it has a snapshot, no "
-        "batch and no compaction filter");
-  }
-  handle.snapshot = handle.kept_snapshot;
-  handle.options.snapshot = handle.kept_snapshot.get();
-  TakeNewBounds(handle);
-  return Begin(handle, handle.kept_snapshot);
+[[gnu::noinline]] void FollowBounds(rocksdb_iterator_t& handle) {
+  for (FollowedOptions& each : handle.of_batches) each.TakeNewBounds();
+  handle.of_database.TakeNewBounds();
+  BindingIterator::Of(*handle.iterator).SetBounds(handle.of_database.options);
 }
 
 template <typename Seek>
-void SeekWith(rocksdb_iterator_t& handle, Seek seek) {
+void SeekWith(rocksdb_iterator_t& handle, std::string_view target, Seek seek) {
   if (handle.mark.is_set()) return;
-  const std::unique_ptr<Iterator> replaced =
-      HasNewBounds(handle) ? FollowBounds(handle) : nullptr;
-  seek(*handle.iterator);
+  if (!HasNewBounds(handle)) return seek(*handle.iterator, target);
+  const std::string copy(target);  // It may be the iterator's own key.
+  FollowBounds(handle);
+  seek(*handle.iterator, copy);
 }
 
 bool MayStep(const rocksdb_iterator_t& handle) {
@@ -200,6 +159,26 @@ rocksdb_slice_t Show(const rocksdb_iterator_t& handle, std::string_view bytes) {
 }
 
 }  // namespace
+
+bool FollowedOptions::HasNewBounds() const {
+  const auto differs = [](const std::optional<std::string>& copy,
+                          std::string_view bound) {
+    return copy.has_value() && bound.data() != nullptr && *copy != bound;
+  };
+  return given != nullptr &&
+         (differs(options.iterate_lower_bound, given->lower) ||
+          differs(options.iterate_upper_bound, given->upper));
+}
+
+void FollowedOptions::TakeNewBounds() {
+  if (given == nullptr) return;
+  const auto take = [](std::optional<std::string>& copy,
+                       std::string_view bound) {
+    if (copy.has_value() && bound.data() != nullptr) copy = bound;
+  };
+  take(options.iterate_lower_bound, given->lower);
+  take(options.iterate_upper_bound, given->upper);
+}
 
 rocksdb_iterator_t* CreateIteratorCf(rocksdb_t* database,
                                      const rocksdb_readoptions_t* options,
@@ -244,17 +223,12 @@ rocksdb_iterator_t* WritebatchWiCreateIteratorWithBaseCfReadopts(
 void RefreshIterator(rocksdb_iterator_t& handle,
                      const std::shared_ptr<const Snapshot>& snapshot) {
   handle.mark.Check();
-  if (handle.has_batch) Refuse("rocksdb_iter_refresh with a batch");
+  if (!handle.of_batches.empty()) Refuse("rocksdb_iter_refresh with a batch");
   if (handle.is_tailing && snapshot != nullptr) {
     Refuse("a snapshot for a tailing iterator");
   }
-  handle.options.snapshot = snapshot.get();
-  handle.snapshot = snapshot;
-  handle.kept_snapshot.reset();
-  handle.sequence = snapshot != nullptr ? snapshot->sequence()
-                                        : handle.database->db->LatestSequence();
-  if (HasNewBounds(handle)) TakeNewBounds(handle);
-  Begin(handle, snapshot);
+  handle.of_database.TakeNewBounds();
+  Begin(handle, snapshot.get());
 }
 
 void IterRefresh(const rocksdb_iterator_t* handle) {
@@ -266,17 +240,19 @@ unsigned char IterValid(const rocksdb_iterator_t* handle) {
 }
 
 void IterSeekToFirst(rocksdb_iterator_t* handle) {
-  SeekWith(*handle, [](Iterator& its) { its.SeekToFirst(); });
+  SeekWith(*handle, "", [](Iterator& its, auto) { its.SeekToFirst(); });
 }
 void IterSeekToLast(rocksdb_iterator_t* handle) {
-  SeekWith(*handle, [](Iterator& its) { its.SeekToLast(); });
+  SeekWith(*handle, "", [](Iterator& its, auto) { its.SeekToLast(); });
 }
 void IterSeek(rocksdb_iterator_t* handle, std::string_view key) {
-  SeekWith(*handle, [key](Iterator& its) { its.Seek(key); });
+  SeekWith(*handle, key,
+           [](Iterator& its, std::string_view to) { its.Seek(to); });
   handle->database->CheckRefusal();
 }
 void IterSeekForPrev(rocksdb_iterator_t* handle, std::string_view key) {
-  SeekWith(*handle, [key](Iterator& its) { its.SeekForPrev(key); });
+  SeekWith(*handle, key,
+           [](Iterator& its, std::string_view to) { its.SeekForPrev(to); });
   handle->database->CheckRefusal();
 }
 void IterNext(rocksdb_iterator_t* handle) {

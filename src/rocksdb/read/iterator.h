@@ -8,7 +8,7 @@
 
 #include <rocksdb/c.h>
 
-#include <cstdint>
+#include <forward_list>
 #include <functional>
 #include <memory>
 #include <set>
@@ -19,22 +19,31 @@
 #include "src/rocksdb/timestamps/version_iterator.h"
 #include "src/rocksdb/write/batch_index.h"
 
+namespace lissom::rocksdb_c {
+
+// The bounds of an iterator follow the program's changes, from the next seek
+// on. A bound that was absent when the iterator was created stays absent.
+struct FollowedOptions {
+  bool HasNewBounds() const;
+  void TakeNewBounds();
+
+  ReadOptions options;                  // With copies of the bounds.
+  std::shared_ptr<const Bounds> given;  // May be null.
+};
+
+}  // namespace lissom::rocksdb_c
+
 struct rocksdb_iterator_t {
   ~rocksdb_iterator_t();
   bool IsValid() const { return !mark.is_set() && iterator->Valid(); }
 
   const rocksdb_t* database = nullptr;
   std::shared_ptr<const lissom::rocksdb_c::Family> family;
-  lissom::ReadOptions options;  // With copies of the bounds.
-  std::shared_ptr<const lissom::rocksdb_c::Bounds> given_bounds;  // Or null.
-  // For new bounds: the snapshot that it shows, or else a sequence number from
-  // before it was made. After new bounds it keeps the snapshot.
-  std::weak_ptr<const lissom::Snapshot> snapshot;
-  uint64_t sequence = 0;
-  std::shared_ptr<const lissom::Snapshot> kept_snapshot;
+  lissom::rocksdb_c::FollowedOptions of_database;
+  // One for each batch that it shows on top of the database.
+  std::forward_list<lissom::rocksdb_c::FollowedOptions> of_batches;
   bool is_tailing = false;
   bool stays_in_prefix = false;
-  bool has_batch = false;
   std::unique_ptr<lissom::Iterator> iterator;  // Null only if `mark` is set.
   // For a family with timestamps. `versions` is the lowest layer of `iterator`.
   lissom::rocksdb_c::TimeWindow window;

@@ -5,11 +5,13 @@
 #include <string_view>
 #include <utility>
 
+#include "util/binding_iterator.h"
+
 namespace lissom::rocksdb_c {
 namespace {
 
 // Passes all calls on.
-class Layer : public Iterator {
+class Layer : public BindingIterator {
  public:
   explicit Layer(std::unique_ptr<Iterator> below) : below_(std::move(below)) {}
 
@@ -27,6 +29,9 @@ class Layer : public Iterator {
   absl::Status PrepareValue() override { return below_->PrepareValue(); }
   absl::Status status() const override { return below_->status(); }
   absl::Status Refresh() override { return below_->Refresh(); }
+  void SetBounds(const ReadOptions& options) override {
+    Of(*below_).SetBounds(options);
+  }
 
  protected:
   Iterator& below() const { return *below_; }
@@ -256,8 +261,8 @@ class BatchIterator final : public Layer {
   }
 
   const std::shared_ptr<const Family> family_;
-  const std::optional<std::string> lower_;
-  const std::optional<std::string> upper_;
+  const std::optional<std::string>& lower_;
+  const std::optional<std::string>& upper_;
   BatchIndex& index_;
   bool forward_ = true;
   bool is_valid_ = false;

@@ -1,6 +1,6 @@
 // Iterators that give another one a behaviour of RocksDB. Each owns the
-// iterator below it. Their moves may throw; after that they may only be
-// destroyed.
+// iterator below it, which must be a BindingIterator, and is one itself. Their
+// moves may throw; after that they may only be destroyed.
 #ifndef LISSOM_SRC_ROCKSDB_READ_ITERATOR_LAYERS_H_
 #define LISSOM_SRC_ROCKSDB_READ_ITERATOR_LAYERS_H_
 
@@ -23,8 +23,9 @@ std::unique_ptr<Iterator> WithStatistics(
     std::unique_ptr<Iterator> below, std::shared_ptr<Statistics> statistics);
 
 // Shows the changes of the batch of `index` that are within the bounds of
-// `options`. A seek sees those that were added later, too. `index` must outlive
-// the moves.
+// `options`. A seek sees those that were added later, too. `options` and
+// `index` must outlive the moves, and the bounds may change before a seek.
+// SetBounds affects only the iterator below.
 std::unique_ptr<Iterator> WithBatch(std::unique_ptr<Iterator> below,
                                     std::shared_ptr<const Family> family,
                                     const ReadOptions& options,

@@ -2,9 +2,8 @@
 // another prefix than the key of the last seek. SeekToFirst and SeekToLast take
 // the prefix of their bound, or else of the key that they find.
 //
-// lissom's iterators get their prefix when they are made. So a seek makes one
-// for its prefix, which uses the filters and walks over no other keys, and a
-// snapshot keeps them all at one moment.
+// A seek passes its prefix to the engine's iterator, which then uses the Bloom
+// filters and walks over no other keys.
 #ifndef LISSOM_SRC_ROCKSDB_READ_PREFIX_ITERATOR_H_
 #define LISSOM_SRC_ROCKSDB_READ_PREFIX_ITERATOR_H_
 
@@ -15,15 +14,11 @@
 
 namespace lissom::rocksdb_c {
 
-// `snapshot` owns that of `options`, if they have one. The family must have a
-// prefix extractor. Moves may throw, as those of iterator_layers.h do. `whole`
-// is the iterator to restrict if the family has timestamps, and otherwise null.
-std::unique_ptr<Iterator> WithinPrefix(DB& db,
+// `below` was created with `options`. The family must have a prefix extractor.
+// The result is a layer like those of iterator_layers.h.
+std::unique_ptr<Iterator> WithinPrefix(std::unique_ptr<Iterator> below,
                                        std::shared_ptr<const Family> family,
-                                       const ReadOptions& options,
-                                       std::shared_ptr<const Snapshot> snapshot,
-                                       bool is_tailing,
-                                       std::unique_ptr<Iterator> whole);
+                                       const ReadOptions& options);
 
 }  // namespace lissom::rocksdb_c
 

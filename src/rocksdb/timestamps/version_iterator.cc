@@ -16,6 +16,15 @@ constexpr int kStepsBeforeSeek = 16;
 // In an internal key of RocksDB, the sequence number follows the type.
 constexpr size_t kSequenceBytes = 7;
 
+// Moves each bound before all versions of its key.
+ReadOptions WithStoredBounds(ReadOptions options, const VersionOrder& order) {
+  for (auto* const bound :
+       {&options.iterate_lower_bound, &options.iterate_upper_bound}) {
+    if (bound->has_value()) *bound = order.Before(**bound);
+  }
+  return options;
+}
+
 }  // namespace
 
 TimeWindow WindowOf(const rocksdb_readoptions_t& options,
@@ -41,10 +50,7 @@ VersionIterator::VersionIterator(const History& history, ReadOptions options,
                                  TimeWindow window)
     : history_(history), order_(history.order()), window_(std::move(window)) {
   FollowWindow();
-  for (auto* const bound :
-       {&options.iterate_lower_bound, &options.iterate_upper_bound}) {
-    if (bound->has_value()) *bound = order_.Before(**bound);
-  }
+  options = WithStoredBounds(std::move(options), order_);
   options.allow_unprepared_value = true;  // Skipped versions need no blobs.
   below_ = history.NewIteratorAt(options, window_.newest);
   Check(below_->status());
@@ -127,6 +133,11 @@ std::string_view VersionIterator::timestamp() const {
 
 absl::Status VersionIterator::Refresh() {
   return absl::UnimplementedError("a refresh makes a new iterator");
+}
+
+void VersionIterator::SetBounds(const ReadOptions& options) {
+  is_valid_ = false;
+  Of(*below_).SetBounds(WithStoredBounds(options, order_));
 }
 
 bool VersionIterator::EnterWindow(bool forward) {

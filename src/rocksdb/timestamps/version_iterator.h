@@ -19,10 +19,10 @@
 #include <string>
 #include <string_view>
 
-#include "lissom/iterator.h"
 #include "lissom/options.h"
 #include "src/rocksdb/options/call_options.h"
 #include "src/rocksdb/timestamps/history.h"
+#include "util/binding_iterator.h"
 
 namespace lissom::rocksdb_c {
 
@@ -38,7 +38,7 @@ struct TimeWindow {
 TimeWindow WindowOf(const rocksdb_readoptions_t& options,
                     const History& history);
 
-class VersionIterator final : public Iterator {
+class VersionIterator final : public BindingIterator {
  public:
   // `history` must outlive the iterator.
   VersionIterator(const History& history, ReadOptions options,
@@ -57,6 +57,7 @@ class VersionIterator final : public Iterator {
   absl::Status PrepareValue() override { return absl::OkStatus(); }
   absl::Status status() const override { return below_->status(); }
   absl::Status Refresh() override;
+  void SetBounds(const ReadOptions& options) override;
 
   // Returns the timestamp of the current version. Requires: Valid().
   std::string_view timestamp() const;

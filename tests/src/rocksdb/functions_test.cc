@@ -463,42 +463,6 @@ TEST_F(CFunctions, IteratorsTailRefreshAndPin) {
   EXPECT_EQ(Rest(plain.get()), "abcd");
 }
 
-TEST_F(CFunctions, ASeekFollowsNewBoundsIfItCanShowTheSameMoment) {
-  ASSERT_EQ(OpenWith({"a", "b", "d"}), "");
-  char bound = 'a';
-  rocksdb_readoptions_set_iterate_upper_bound(read_, &bound, 1);
-  bound = 'b';
-  const auto all = [](const auto& it) {
-    rocksdb_iter_seek_to_first(it.get());
-    return Rest(it.get());
-  };
-  const auto it = NewIterator();
-  const auto late = NewIterator();
-  const auto moving = NewIterator();
-  const rocksdb_snapshot_t* const snapshot = rocksdb_create_snapshot(db_);
-  rocksdb_readoptions_set_snapshot(read_, snapshot);
-  const auto at_snapshot = NewIterator();
-  EXPECT_EQ(all(it), "a");
-  rocksdb_iter_seek_to_first(moving.get());
-  rocksdb_iter_seek_to_first(it.get());
-  bound = 'c';
-  size_t size = 0;
-  const char* const own_key = rocksdb_iter_key(it.get(), &size);
-  rocksdb_iter_seek(it.get(), own_key, size);
-  EXPECT_EQ(Rest(it.get()), "ab");
-  EXPECT_THAT(Rest(moving.get()), HasSubstr("new bounds"));
-  ASSERT_EQ(Put("c", ""), "");
-  bound = 'e';
-  EXPECT_EQ(all(it), "abd");
-  EXPECT_EQ(all(at_snapshot), "abd");
-  EXPECT_THAT(all(late), Refuses("new bounds"));
-  rocksdb_release_snapshot(db_, snapshot);
-  bound = 'd';
-  ASSERT_EQ(ErrorOf(rocksdb_iter_refresh, it.get()), "");
-  ASSERT_EQ(Put("bb", ""), "");
-  EXPECT_EQ(all(it), "abc");
-}
-
 TEST_F(CFunctions,
        OptionsOfIngestionsAndRestoresAreRefusedOnlyWhereTheyMatter) {
   ASSERT_EQ(Open(), "");

@@ -31,7 +31,9 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
   private byte[] entry = {};
   private int sizes = AT_NO_ENTRY;
   private RocksDBException unreported;
-  private ReadOptions changingBounds; // Null unless a bound is a DirectSlice.
+  // The options for the database and for the batch. Each is null unless a bound is a DirectSlice.
+  private ReadOptions changingBounds;
+  private ReadOptions changingBatchBounds;
 
   /** Requires: the caller's {@link Call} uses the database and the batch. */
   RocksIterator(RocksDB db, long address, NativeHandle batch) {
@@ -73,21 +75,30 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
 
   /** Makes it look at its bounds again with each move, if a program can change their bytes. */
   final RocksIterator following(ReadOptions options) {
-    if (options != null
-        && (options.iterateLowerBound instanceof DirectSlice
-            || options.iterateUpperBound instanceof DirectSlice)) {
-      changingBounds = new ReadOptions(options);
-      changingBounds.close(); // This removes it from Identities. Its fields stay readable.
-    }
+    changingBounds = copyIfBoundsMayChange(options);
+    changingBatchBounds = batch == null ? null : changingBounds;
     return this;
   }
 
+  private static ReadOptions copyIfBoundsMayChange(ReadOptions options) {
+    if (options == null
+        || !(options.iterateLowerBound instanceof DirectSlice
+            || options.iterateUpperBound instanceof DirectSlice)) {
+      return null;
+    }
+    ReadOptions copy = new ReadOptions(options);
+    copy.close(); // This removes it from Identities. Its fields stay readable.
+    return copy;
+  }
+
   /** Returns the iterator that takes over, now that the native one also reads a batch. */
-  final RocksIterator over(NativeHandle added) {
+  final RocksIterator over(NativeHandle added, ReadOptions options) {
     RocksIterator next = new RocksIterator(parent, handle.withParent(added), added);
     handle = NativeHandle.of("base iterator", 0, unused -> {});
     handle.close();
-    return next.following(changingBounds);
+    next.changingBounds = changingBounds;
+    next.changingBatchBounds = copyIfBoundsMayChange(options);
+    return next;
   }
 
   private long enter(Call call) {
@@ -101,9 +112,17 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
     try (Call call = Call.begin()) {
       long address = enter(call);
       sizes = AT_NO_ENTRY;
-      long lower = changingBounds == null ? 0 : call.bound(changingBounds.iterateLowerBound);
-      long upper = changingBounds == null ? 0 : call.bound(changingBounds.iterateUpperBound);
-      keep(call, move(address, move, call.bytesOrNull(target), lower, upper, call.room()));
+      keep(
+          call,
+          move(
+              address,
+              move,
+              call.bytesOrNull(target),
+              lowerBound(call, changingBounds),
+              upperBound(call, changingBounds),
+              lowerBound(call, changingBatchBounds),
+              upperBound(call, changingBatchBounds),
+              call.room()));
     } catch (RocksDBException e) {
       Status.Code code = e.getStatus().getCode();
       // The program has asked for these two in its options.
@@ -112,6 +131,14 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
       }
       handle.checkOpen();
     }
+  }
+
+  private static long lowerBound(Call call, ReadOptions options) {
+    return options == null ? 0 : call.bound(options.iterateLowerBound);
+  }
+
+  private static long upperBound(Call call, ReadOptions options) {
+    return options == null ? 0 : call.bound(options.iterateUpperBound);
   }
 
   private void keep(Call call, int brought) {
@@ -194,7 +221,14 @@ public class RocksIterator extends AbstractRocksIterator<RocksDB> {
   private static native long create(long db, long options, long family);
 
   private static native int move(
-      long iterator, int move, long target, long lower, long upper, long room)
+      long iterator,
+      int move,
+      long target,
+      long lower,
+      long upper,
+      long batchLower,
+      long batchUpper,
+      long room)
       throws RocksDBException;
 
   private static native byte[] fetch(long iterator, boolean isValue, long room);

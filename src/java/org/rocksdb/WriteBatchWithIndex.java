@@ -133,7 +133,7 @@ public class WriteBatchWithIndex extends AbstractWriteBatch {
       long batch = enterWith(call, db, true);
       putOver(
           batch, call.useAlone(base.handle), call.family(db, family), call.options(db, options));
-      return base.over(owner);
+      return base.over(owner, options);
     }
   }
 

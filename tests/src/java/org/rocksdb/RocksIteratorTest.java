@@ -46,6 +46,26 @@ class RocksIteratorTest extends DatabaseFixture {
   }
 
   @Test
+  void followsDirectBoundsAfterWritesAndOverABatch() throws Exception {
+    put("a", "c");
+    ByteBuffer bound = direct(bytes("b"));
+    ByteBuffer batchBound = direct(bytes("b"));
+    RocksIterator base = db.newIterator(read.setIterateUpperBound(new DirectSlice(bound, 1)));
+    try (WriteBatchWithIndex batch = new WriteBatchWithIndex(true);
+        ReadOptions own = new ReadOptions().setIterateUpperBound(new DirectSlice(batchBound, 1))) {
+      batch.put(bytes("b"), bytes("b"));
+      batch.put(bytes("d"), bytes("d"));
+      RocksIterator iterator = batch.newIteratorWithBase(base, own);
+      iterator.seekToLast();
+      assertEquals("a", text(iterator.key()));
+      put("aa");
+      bound.put(0, (byte) 'z');
+      batchBound.put(0, (byte) 'c');
+      assertEquals("a b c", values(iterator));
+    }
+  }
+
+  @Test
   void refreshShowsThePresentOrSomeSnapshot() throws Exception {
     List<RocksIterator> iterators =
         db.newIterators(Collections.nCopies(3, db.getDefaultColumnFamily()));
