@@ -36,6 +36,17 @@ class ExpiryAwareFilter : public CompactionFilter {
   virtual void NoteExpiry(uint64_t expiry) = 0;
 };
 
+// A compaction filter that may also remove or change merge operands. This works
+// only if its factory ignores snapshots.
+class OperandAwareFilter : public CompactionFilter {
+ public:
+  virtual bool FiltersOperands() const = 0;
+  // As Filter, but kRemove removes only this operand. A compaction calls it for
+  // each operand, newest first, before it folds them.
+  virtual Decision FilterOperand(std::string_view key, std::string_view operand,
+                                 std::string* new_operand) = 0;
+};
+
 }  // namespace lissom
 
 #endif  // LISSOM_UTIL_BINDING_FILTER_H_

@@ -236,7 +236,7 @@ void NoteDroppedValues(const CompactionInput& input, CompactionResult& result) {
 // Keeps the values from the user's filter that MayHaveCopy, and all values once
 // a read of the filter has failed: it may take that for an absent key, and may
 // remember it. A failed compaction would stop all writes if the cause lasts.
-class FilterGuard final : public CompactionFilter {
+class FilterGuard final : public OperandAwareFilter {
  public:
   FilterGuard(const CompactionPlan& plan, const InternalIterator& entries,
               CompactionFilter* filter)
@@ -251,14 +251,28 @@ class FilterGuard final : public CompactionFilter {
         MayHaveCopy(plan_, entries_.key()))
       return Decision::kKeep;
     const uint64_t before = failed_reads_of_thread;
-    const Decision decision = filter_->Filter(key, value, new_value);
-    if (failed_reads_of_thread != before) has_failed = true;
-    return has_failed ? Decision::kKeep : decision;
+    return UnlessFailed(before, filter_->Filter(key, value, new_value));
+  }
+
+  bool FiltersOperands() const override {
+    const auto* const its = dynamic_cast<OperandAwareFilter*>(filter_);
+    return its != nullptr && its->FiltersOperands();
+  }
+  Decision FilterOperand(std::string_view key, std::string_view operand,
+                         std::string* new_operand) override {
+    auto& its = static_cast<OperandAwareFilter&>(*filter_);
+    const uint64_t before = failed_reads_of_thread;
+    return UnlessFailed(before, its.FilterOperand(key, operand, new_operand));
   }
 
   bool has_failed = false;  // A read of the filter or of its factory.
 
  private:
+  Decision UnlessFailed(uint64_t failed_reads_before, Decision decision) {
+    if (failed_reads_of_thread != failed_reads_before) has_failed = true;
+    return has_failed ? Decision::kKeep : decision;
+  }
+
   const CompactionPlan& plan_;
   const InternalIterator& entries_;
   CompactionFilter* const filter_;
@@ -344,6 +358,8 @@ class Merge {
                   .filter = user_filter ? &guard : nullptr,
                   .expiry_aware =
                       dynamic_cast<ExpiryAwareFilter*>(user_filter.get()),
+                  .operand_filter =
+                      filters_all && guard.FiltersOperands() ? &guard : nullptr,
                   .newest_snapshot = filters_all ? 0 : input_.newest_snapshot},
         .keeps_compressed = copies,
         .early_end = [&] { return EarlyEndOf(state, is_last); },

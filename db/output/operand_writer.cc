@@ -3,8 +3,10 @@
 #include "absl/status/statusor.h"
 #include "db/history/visibility.h"
 #include "db/output/value_rules.h"
+#include "lissom/write_batch.h"
 #include "util/check.h"
 #include "util/status_macros.h"
+#include "util/threads/thread_pool.h"
 
 namespace lissom {
 
@@ -41,6 +43,44 @@ absl::Status OperandWriter::Fold(const InternalKeyView& version,
   value = input_.entries.value();
   if (value.empty()) LISSOM_RETURN_IF_ERROR(input_.entries.LoadValue(&value));
   return output_.Add(last, value, /*may_cut=*/false);
+}
+
+absl::StatusOr<bool> OperandWriter::AddFiltered(const InternalKeyView& version,
+                                                std::string_view operand,
+                                                const EntryPlace& place,
+                                                bool may_lie_deeper) {
+  using Decision = CompactionFilter::Decision;
+  std::string bytes;
+  const Decision decision = [&] {
+    const ThreadPool::Callback callback;
+    OperandAwareFilter& filter = *input_.rules.operand_filter;
+    return filter.FilterOperand(version.user_key, operand, &bytes);
+  }();
+  if (decision != Decision::kKeep) is_altered_ = true;
+  if (decision == Decision::kRemove) {
+    ++counts_.filter_removed;
+    ++counts_.shadowed;
+    return false;
+  }
+  if (decision == Decision::kKeep) bytes = operand;  // End may move the input.
+  if (decision == Decision::kChangeValue) ++counts_.filter_changed;
+  if (bytes.size() > WriteBatch::kMaxValueBytes)
+    return absl::InternalError("a compaction filter's operand exceeds 1 GiB");
+  const InternalKey key(version);
+  // A long chain is read again from the input, which would undo the filter's
+  // decisions. So an altered chain ends before it becomes long.
+  if (pending() && is_altered_ &&
+      (!chain_.fits_one_step() ||
+       chain_.run().bytes() + bytes.size() > kStepBytes)) {
+    LISSOM_RETURN_IF_ERROR(End(/*has_older=*/true));
+  }
+  if (pending()) {
+    chain_.Add(key.view().sequence(), bytes);
+  } else {
+    Begin(key.view(), bytes, place, may_lie_deeper);
+    is_altered_ = decision != Decision::kKeep;
+  }
+  return true;
 }
 
 absl::Status OperandWriter::End(bool has_older) {

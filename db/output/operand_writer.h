@@ -23,6 +23,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "db/history/operand_chain.h"
 #include "db/output/table_output.h"
 #include "table/format/internal_key.h"
@@ -51,6 +52,12 @@ class OperandWriter {
   // The next older version, which is the current entry of the input and has the
   // verdict kFold. Requires: pending().
   absl::Status Fold(const InternalKeyView& version, std::string_view value);
+  // Replaces Begin and Fold for operands if the rules have an operand filter.
+  // Returns false if the filter has removed the operand.
+  absl::StatusOr<bool> AddFiltered(const InternalKeyView& version,
+                                   std::string_view operand,
+                                   const EntryPlace& place,
+                                   bool may_lie_deeper);
   // Writes what is pending. `has_older`: an older version of the key follows.
   // If the input was at its end, its next move must be a seek.
   absl::Status End(bool has_older);
@@ -75,6 +82,7 @@ class OperandWriter {
   std::string user_key_;
   EntryPlace place_;
   bool may_lie_deeper_ = true;
+  bool is_altered_ = false;  // The input has other operands than the chain.
 };
 
 }  // namespace lissom

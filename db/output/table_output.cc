@@ -561,6 +561,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
   InternalIterator& it = input.entries;
   OperandWriter operands(input, output, counts);
   const bool has_rules = input.rules.any();
+  const bool filters_operands = input.rules.operand_filter != nullptr;
   const absl::Duration start = output.CpuTime();
   bool key_has_output = false;
   uint64_t newer_trailer = 0;  // Of the previous version of the key.
@@ -578,7 +579,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
       break;
     }
     if (!poller.GoesOn()) return absl::CancelledError("the job was cancelled");
-    const EntryFilter::Verdict verdict = filter.Judge(key);
+    EntryFilter::Verdict verdict = filter.Judge(key);
     if (operands.pending() && verdict != EntryFilter::Verdict::kFold) {
       // An obsolete tombstone says that the key has no older version. So does a
       // range delete over it, which has shadowed this version.
@@ -602,6 +603,25 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
     newer_trailer = key.trailer;
     ++counts.entries_in;
     CountEntry(input, entry);
+    if (filters_operands) [[unlikely]] {
+      // The filter may have removed all newer operands.
+      if (verdict == EntryFilter::Verdict::kFold && !operands.pending())
+        verdict = EntryFilter::Verdict::kKeep;
+      if (NeedsOlder(key.kind()) &&
+          verdict != EntryFilter::Verdict::kShadowed) {
+        LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
+        poller.NoteValue(value.size());
+        LISSOM_ASSIGN_OR_RETURN(
+            const bool is_kept,
+            operands.AddFiltered(key, value,
+                                 {.may_cut = !key_has_output,
+                                  .is_newest = !key_has_output,
+                                  .hides_nothing = filter.HidesNothing(key)},
+                                 filter.KeyMayLieDeeper()));
+        key_has_output |= is_kept;
+        continue;
+      }
+    }
     switch (verdict) {
       case EntryFilter::Verdict::kKeep: {
         const CompressedValue* const compressed =
@@ -622,7 +642,8 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
           LISSOM_RETURN_IF_ERROR(AddByRules(
               input.rules, key, value,
               {.may_cut = !key_has_output,
-               .is_newest = filter.at_new_key(),
+               .is_newest =
+                   filters_operands ? !key_has_output : filter.at_new_key(),
                .hides_nothing = filter.HidesNothing(key),
                .compressed_in = compressed != nullptr ? &it : nullptr},
               output, counts));

@@ -29,6 +29,8 @@ struct ValueRules {
   CompactionFilter* filter = nullptr;  // May be null.
   // The same filter, if it is of this kind.
   ExpiryAwareFilter* expiry_aware = dynamic_cast<ExpiryAwareFilter*>(filter);
+  // The same filter, if it gets merge operands (OperandWriter::AddFiltered).
+  OperandAwareFilter* operand_filter = nullptr;
   // The filter gets only values that are newer than this sequence.
   SequenceNumber newest_snapshot = 0;
 
