@@ -26,7 +26,7 @@ class EmptyValueFilter final : public CompactionFilter {
 
 // A value of Flink has the time of its last access, in eight bytes with the
 // highest first. In a list each element has one, and the oldest comes first.
-class ExpiredStateFilter final : public CompactionFilter {
+class ExpiredStateFilter final : public OperandAwareFilter {
  public:
   ExpiredStateFilter(jobject rule, const std::vector<int64_t>& settings)
       : ask_time_(rule, "now"),
@@ -48,6 +48,13 @@ class ExpiredStateFilter final : public CompactionFilter {
     if (expired >= value.size()) return Decision::kRemove;
     *new_value = value.substr(expired);
     return Decision::kChangeValue;
+  }
+
+  // Flink appends to a list with merges, and each operand is a list itself.
+  bool FiltersOperands() const override { return element_bytes_ != 0; }
+  Decision FilterOperand(std::string_view key, std::string_view operand,
+                         std::string* new_operand) override {
+    return Filter(key, operand, new_operand);
   }
 
  private:

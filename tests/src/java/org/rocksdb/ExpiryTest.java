@@ -83,6 +83,15 @@ class ExpiryTest extends DatabaseFixture {
                 }));
   }
 
+  @Test
+  void expiredOperandsLeaveAListBeforeTheyAreMerged() throws Exception {
+    filters.configure(Config.createForFixedElementList(10, 1000, 9));
+    db.put(KEY, stamp(101));
+    flush();
+    db.merge(KEY, stamp(99));
+    assertArrayEquals(stamp(101), compacted());
+  }
+
   private void checkList(Config config) throws RocksDBException {
     filters.configure(config);
     for (long time = 99; time <= 101; time++) {
