@@ -39,16 +39,22 @@ TablesByName SstFilesOfFamily(const rocksdb_t& handle, const Family& family) {
   return IndexByName(Check(ListSstFiles(handle, &family.handle)));
 }
 
+std::string TableNameOf(const std::string& path) {
+  return path.substr(path.rfind('/') + 1);
+}
+
+KnownTables::Keys KeysOfTable(const LiveTable& table) {
+  return {table.smallest_key, table.largest_key};
+}
+
 // The smallest range that contains some tables. Both ends are inclusive.
 struct TableRange {
-  TableRange(const Comparator& its_order, const LiveTable& table)
-      : order(its_order), first(table.smallest_key), last(table.largest_key) {}
+  TableRange(const Comparator& its_order, const KnownTables::Keys& keys)
+      : order(its_order), first(keys.first), last(keys.last) {}
 
-  void Add(const LiveTable& table) {
-    if (order.Compare(table.smallest_key, first) < 0) {
-      first = table.smallest_key;
-    }
-    if (order.Compare(table.largest_key, last) > 0) last = table.largest_key;
+  void Add(const KnownTables::Keys& keys) {
+    if (order.Compare(keys.first, first) < 0) first = keys.first;
+    if (order.Compare(keys.last, last) > 0) last = keys.last;
   }
   bool Overlaps(const LiveTable& table) const {
     return order.Compare(table.smallest_key, last) <= 0 &&
@@ -163,16 +169,22 @@ void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
     Reject(absl::StrCat("there is no output level ", output_level));
   }
   const TablesByName before = SstFilesOfFamily(handle, its);
-  const auto table_of = [&](const std::string& name) -> const LiveTable& {
-    const auto found = before.find(name.substr(name.rfind('/') + 1));
-    if (found != before.end()) return found->second;
-    Reject("Specified compaction input file " + name + " does not exist");
+  const uint32_t id = its.handle.id();
+  handle.known_tables.Add(id, before);
+  const auto keys_of = [&](const std::string& path) {
+    if (auto keys = handle.known_tables.Find(id, TableNameOf(path))) {
+      return *std::move(keys);
+    }
+    Reject("Specified compaction input file " + path + " does not exist");
   };
-  TableRange range(*its.comparator, table_of(names.front()));
-  for (const std::string& name : names) range.Add(table_of(name));
+  TableRange range(*its.comparator, keys_of(names.front()));
+  for (const std::string& name : names) range.Add(keys_of(name));
   const absl::Time start = absl::Now();
   Check(CompactRange(&handle, family, /*rewrites_last_level=*/true, range.first,
                      range.last, canceled));
+  for (const std::string& name : names) {
+    handle.known_tables.Forget(id, TableNameOf(name));
+  }
   report.micros = absl::ToInt64Microseconds(absl::Now() - start);
   report.reason = 9;  // RocksDB's kManualCompaction.
   report.own_event = {.reason = "manual",
@@ -201,8 +213,8 @@ void ClipFamily(rocksdb_t* handle, rocksdb_column_family_handle_t* family,
   FlushCf(handle, &waits, family);
   const TablesByName tables = TablesOfFamily(*handle->db, its);
   if (tables.empty()) return;
-  TableRange all(order, tables.begin()->second);
-  for (const auto& [name, table] : tables) all.Add(table);
+  TableRange all(order, KeysOfTable(tables.begin()->second));
+  for (const auto& [name, table] : tables) all.Add(KeysOfTable(table));
   const bool clips_front = order.Compare(all.first, begin) < 0;
   const bool clips_back = order.Compare(end, all.last) <= 0;
   WriteBatch batch;

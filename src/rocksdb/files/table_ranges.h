@@ -27,9 +27,10 @@ struct CompactionReport : rocksdb_compactionjobinfo_t {
   CompactionEvent own_event;
 };
 
-// Rewrites the key range of the tables with these names or paths. The report
-// lists the tables of that range that have gone or appeared during the call.
-// `output_level` is only checked. `canceled` is as in CompactRange.
+// Rewrites the key range of the tables with these names or paths, even if an
+// earlier call has replaced them without naming them (known_tables.h). The
+// report lists the tables of that range that have gone or appeared during the
+// call. `output_level` is only checked. `canceled` is as in CompactRange.
 void CompactTables(rocksdb_t& handle, rocksdb_column_family_handle_t* family,
                    std::span<const std::string> names, int output_level,
                    CompactionReport& report,

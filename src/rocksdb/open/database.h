@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "lissom/db.h"
+#include "src/rocksdb/files/known_tables.h"
 #include "src/rocksdb/metrics/event_relay.h"
 #include "src/rocksdb/metrics/stall_counter.h"
 #include "src/rocksdb/open/order_guard.h"
@@ -177,6 +178,7 @@ struct rocksdb_t {
   // Writes must look at lock_timeout or at file_manager.
   bool has_write_rules = false;
   lissom::rocksdb_c::ManualCompactions manual_compactions;
+  lissom::rocksdb_c::KnownTables known_tables;
   mutable lissom::rocksdb_c::CopyCount copies;
   std::shared_ptr<lissom::rocksdb_c::Statistics> statistics;     // May be null.
   std::shared_ptr<lissom::rocksdb_c::EventRelay> events;         // May be null.

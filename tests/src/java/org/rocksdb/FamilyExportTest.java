@@ -129,6 +129,20 @@ class FamilyExportTest extends DatabaseFixture {
   }
 
   @Test
+  void compactFilesAcceptsEachTableOfOneListing() throws Exception {
+    put("a", "z");
+    db.compactRange();
+    put("m");
+    flush();
+    List<String> listed = tables().stream().sorted().toList().reversed();
+    assertEquals(2, listed.size());
+    for (String name : listed) {
+      db.compactFiles(new CompactionOptions(), List.of(name), 6, 0, null);
+    }
+    assertEquals("a m z", values(db.newIterator()));
+  }
+
+  @Test
   void compactFilesMergesThemAndReportsIt() throws Exception {
     options.setDisableAutoCompactions(true);
     reopen();
