@@ -190,7 +190,11 @@ rocksdb_logger_t* OptionsGetInfoLog(rocksdb_options_t* options) {
 
 void OptionsSetRatelimiter(rocksdb_options_t* options,
                            rocksdb_ratelimiter_t* handle) {
-  if (handle != nullptr) options->rate_limiter = handle->limiter;
+  if (handle == nullptr) return;
+  options->rate_limiter = handle->limits_writes ? handle->limiter : nullptr;
+  if (!handle->limits_writes) {
+    options->ignored_calls.insert("a rate limiter for reads");
+  }
 }
 
 void OptionsSetWriteBufferManager(rocksdb_options_t* options,

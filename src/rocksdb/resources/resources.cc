@@ -143,6 +143,17 @@ rocksdb_ratelimiter_t* RatelimiterCreate(int64_t bytes_per_second,
        .fairness = std::clamp(fairness, 2, 1000)}))};
 }
 
+rocksdb_ratelimiter_t* RatelimiterCreateWithMode(int64_t bytes_per_second,
+                                                 int64_t refill_micros,
+                                                 int32_t fairness, int mode,
+                                                 bool /*is_auto_tuned*/) {
+  constexpr int kReadsOnly = 0;
+  rocksdb_ratelimiter_t* const handle =
+      RatelimiterCreate(bytes_per_second, refill_micros, fairness);
+  handle->limits_writes = mode != kReadsOnly;
+  return handle;
+}
+
 rocksdb_filterpolicy_t* FilterpolicyCreateBloom(double bits_per_key) {
   return new rocksdb_filterpolicy_t{bits_per_key};
 }

@@ -90,6 +90,7 @@ struct rocksdb_write_buffer_manager_t {
 
 struct rocksdb_ratelimiter_t {
   std::shared_ptr<lissom::RateLimiter> limiter;
+  bool limits_writes = true;  // Reads are never limited.
 };
 
 struct rocksdb_filterpolicy_t {
