@@ -26,8 +26,14 @@ USES = {
     'refused': ' Any other value is rejected when the options are used.',
     'hidden': '',
 }
-# If a program sets these, even their defaults must reach the library.
-DERIVED_UNLESS_SET = ('max_background_jobs', 'max_subcompactions')
+# If a program sets these, even their defaults must reach the library. They go
+# into this field.
+DERIVED_UNLESS_SET = {
+    'max_background_jobs': 'databaseTexts',
+    'max_subcompactions': 'databaseTexts',
+    'enable_blob_files': 'familyTexts',
+    'min_blob_size': 'familyTexts',
+}
 # The functions of OptionText that read the types other than enums.
 PARSERS = {
     'boolean': 'toBoolean', 'int': 'toInt', 'long': 'toLong',
@@ -358,7 +364,8 @@ def stored(option: Option, value: str, owner: Class) -> str:
         return f'put("{option.key}", {value})'
     statement = f'this.{option.name} = {value}'
     if option.use == 'served' and option.key in DERIVED_UNLESS_SET:
-        statement += ('; databaseTexts = OptionText.with(databaseTexts, '
+        texts = DERIVED_UNLESS_SET[option.key]
+        statement += (f'; {texts} = OptionText.with({texts}, '
                       f'"{option.key}", OptionText.of(this.{option.name}))')
     return statement
 

@@ -15,7 +15,8 @@ from pathlib import Path
 
 TABLE = Path(__file__).with_name("functions.txt")
 # The handle of options notes whether the program has set these.
-DERIVED_UNLESS_SET = ("max_background_jobs", "max_subcompactions")
+DERIVED_UNLESS_SET = ("max_background_jobs", "max_subcompactions",
+                      "enable_blob_files", "min_blob_size")
 NOTICE = "Generated from src/rocksdb/functions.txt of lissom. Do not edit."
 
 # The words of the table that are no handles, and what they mean in C.

@@ -77,6 +77,9 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   // their defaults.
   bool has_max_background_jobs = false;
   bool has_max_subcompactions = false;
+  // Blob files are automatic unless the program has set one of these.
+  bool has_enable_blob_files = false;
+  bool has_min_blob_size = false;
 
   std::set<std::string_view> ignored_calls;  // The names are literals.
   // What texts have given to options that only tune and have no setting. It is
@@ -85,5 +88,16 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   bool saves_tuning_values = false;
   lissom::rocksdb_c::Mark mark;
 };
+
+namespace lissom::rocksdb_c {
+
+// Returns whether the program has asked for no blob files at all.
+inline bool TurnsBlobFilesOff(const rocksdb_options_t& options) {
+  return options.enable_blob_files == 0 &&
+         (options.has_enable_blob_files ||
+          (options.has_min_blob_size && options.min_blob_size == 0));
+}
+
+}  // namespace lissom::rocksdb_c
 
 #endif  // LISSOM_SRC_ROCKSDB_OPTIONS_OPTIONS_H_

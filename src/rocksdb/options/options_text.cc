@@ -331,6 +331,8 @@ void AssignOption(const Assignment& assignment, rocksdb_options_t& options) {
     AssignSetting("", assignment, kOptionsSettings, options, options);
     if (name == "max_background_jobs") options.has_max_background_jobs = true;
     if (name == "max_subcompactions") options.has_max_subcompactions = true;
+    if (name == "enable_blob_files") options.has_enable_blob_files = true;
+    if (name == "min_blob_size") options.has_min_blob_size = true;
   }
 }
 
@@ -342,6 +344,7 @@ std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options) {
     all.emplace_back("max_background_jobs", "2");
   if (options.has_max_subcompactions && options.max_subcompactions == 1)
     all.emplace_back("max_subcompactions", "1");
+  if (TurnsBlobFilesOff(options)) all.emplace_back("enable_blob_files", "0");
   AddSettings("table_factory.", options.table, kBlockBasedOptionsSettings, all);
   AddSettings("compaction_options_fifo.", options.fifo,
               kFifoCompactionOptionsSettings, all);

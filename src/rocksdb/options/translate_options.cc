@@ -103,6 +103,8 @@ void TranslateTables(const rocksdb_options_t& given,
   }
   if (given.enable_blob_files != 0) {
     options.min_blob_size = std::clamp<uint64_t>(given.min_blob_size, 16, kGiB);
+  } else if (TurnsBlobFilesOff(given)) {
+    options.min_blob_size = 0;
   }
 }
 

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "tests/src/rocksdb/c_fixture.h"
 #include "util/random.h"
@@ -70,6 +71,28 @@ class CAutomaticBlobFiles : public c_helpers::CFixture {
     return c_helpers::Take(text, text == nullptr ? 0 : std::strlen(text));
   }
 
+  // Opens the database, and returns the engine's min_blob_size.
+  std::string EngineSetting() {
+    EXPECT_EQ(Open(), "");
+    const std::string text = c_helpers::ReadFile(path_ + "/OPTIONS");
+    const std::string name = "\nmin_blob_size = ";
+    const size_t begin = text.find(name) + name.size();
+    return text.substr(begin, text.find('\n', begin) - begin);
+  }
+
+  // Replaces options_ with those that the database has saved.
+  void LoadOptions() {
+    rocksdb_options_t* database = nullptr;
+    rocksdb_options_t** families = nullptr;
+    char** names = nullptr;
+    size_t count = 0;
+    ASSERT_EQ(ErrorOf(rocksdb_load_latest_options, path_.c_str(), nullptr,
+                      false, nullptr, &database, &count, &names, &families),
+              "");
+    std::swap(options_, families[0]);
+    rocksdb_load_latest_options_destroy(database, names, families, count);
+  }
+
   void ExpectAllValues() {
     for (const auto& [key, value] : values_) {
       EXPECT_TRUE(Get(key) == value) << key;
@@ -131,18 +154,50 @@ TEST_F(CAutomaticBlobFiles, CompactFilesAcceptsThem) {
   ExpectAllValues();
 }
 
-TEST_F(CAutomaticBlobFiles, ReturnWhenBlobFilesAreDisabled) {
+TEST_F(CAutomaticBlobFiles, SetOptionsTurnsThemOff) {
+  for (const char* const name : {"enable_blob_files", "min_blob_size"}) {
+    ASSERT_EQ(Open(), "");
+    const char* const values[] = {"0"};
+    ASSERT_EQ(ErrorOf(rocksdb_set_options, db_, 1, &name, values), "");
+    FlushValues(name);
+    EXPECT_EQ(BlobFile(), "") << name;
+  }
+}
+
+TEST_F(CAutomaticBlobFiles, DoNotReturnWhenBlobFilesAreDisabled) {
   ASSERT_EQ(c_helpers::Set(options_, "enable_blob_files=1;min_blob_size=100"),
             "");
   ASSERT_EQ(Open(), "");
   FlushValues("a");
-  EXPECT_EQ(BlobFile(), "");
   const char* const names[] = {"enable_blob_files"};
   const char* const values[] = {"false"};
   ASSERT_EQ(ErrorOf(rocksdb_set_options, db_, 1, names, values), "");
   FlushValues("b");
-  EXPECT_NE(BlobFile(), "");
+  EXPECT_EQ(BlobFile(), "");
   EXPECT_EQ(Property("num-blob-files"), 1u);
+}
+
+TEST_F(CAutomaticBlobFiles, OnlyAnExplicitFalseOrZeroTurnsThemOff) {
+  EXPECT_EQ(EngineSetting(), "auto");
+  rocksdb_options_set_min_blob_size(options_, 0);
+  EXPECT_EQ(EngineSetting(), "0");
+  rocksdb_options_set_min_blob_size(options_, 100);
+  EXPECT_EQ(EngineSetting(), "auto");
+  rocksdb_options_set_enable_blob_files(options_, 0);
+  EXPECT_EQ(EngineSetting(), "0");
+  ASSERT_EQ(c_helpers::Set(options_, "enable_blob_files=true;min_blob_size=0"),
+            "");
+  EXPECT_EQ(EngineSetting(), "16");
+}
+
+TEST_F(CAutomaticBlobFiles, LoadedOptionsKeepTheChoice) {
+  ASSERT_EQ(EngineSetting(), "auto");
+  LoadOptions();
+  EXPECT_EQ(EngineSetting(), "auto");
+  ASSERT_EQ(c_helpers::Set(options_, "min_blob_size=0"), "");
+  ASSERT_EQ(EngineSetting(), "0");
+  LoadOptions();
+  EXPECT_EQ(EngineSetting(), "0");
 }
 
 }  // namespace

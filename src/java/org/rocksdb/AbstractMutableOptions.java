@@ -39,6 +39,7 @@ public class AbstractMutableOptions {
       U extends AbstractMutableOptionsBuilder<T, U, K>,
       K extends MutableOptionKey> {
     final Map<String, Object> changes = new LinkedHashMap<>();
+    private final Map<String, Object> unchanged = new LinkedHashMap<>(); // Only for the getters.
     private final List<OptionString.Entry> unknown = new ArrayList<>();
 
     public abstract T build();
@@ -76,15 +77,21 @@ public class AbstractMutableOptions {
       return self();
     }
 
+    /** Keeps these options readable, but leaves them out of the changes until they are set. */
+    final U withoutChanging(List<String> keys) {
+      keys.forEach(key -> unchanged.put(key, changes.remove(key)));
+      return self();
+    }
+
     final void put(String key, Object value) {
       changes.put(key, value);
     }
 
     final Object get(String key) {
-      if (!changes.containsKey(key)) {
+      if (!changes.containsKey(key) && !unchanged.containsKey(key)) {
         throw new NoSuchElementException(key + " has not been set");
       }
-      return changes.get(key);
+      return changes.getOrDefault(key, unchanged.get(key));
     }
   }
 }

@@ -8,6 +8,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.Paths;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,10 @@ import java.util.regex.Pattern;
 public class OptionsUtil {
   private static final String SAVED_FILE = "rocksdb-options";
   private static final String TABLE = "table_factory.";
+
+  /** The defaults of these options turn automatic blob files off if a program sets them. */
+  static final List<String> BLOB_SWITCHES = Arrays.asList("enable_blob_files", "min_blob_size");
+
   private static final Pattern FAMILY_SECTION =
       Pattern.compile("\\[(CFOptions|TableOptions/BlockBasedTable) +\"(.*)\"]");
 
@@ -104,7 +109,12 @@ public class OptionsUtil {
       throw new IllegalArgumentException("There is no section for the default family");
     }
     options.copy(read(ofDatabase, lenient, new DBOptions(), OptionsUtil::assign));
-    ofFamilies.forEach((name, its) -> families.add(descriptor(name.getBytes(UTF_8), its, lenient)));
+    for (Map.Entry<String, Map<String, String>> its : ofFamilies.entrySet()) {
+      // RocksDB writes every option into the file, whether or not the program has set it.
+      BLOB_SWITCHES.forEach(key -> its.getValue().remove(key, "false"));
+      BLOB_SWITCHES.forEach(key -> its.getValue().remove(key, "0"));
+      families.add(descriptor(its.getKey().getBytes(UTF_8), its.getValue(), lenient));
+    }
   }
 
   private static ColumnFamilyDescriptor descriptor(

@@ -239,6 +239,41 @@ class OptionEffectsTest {
   }
 
   @Test
+  void onlyAnExplicitFalseOrZeroTurnsAutomaticBlobFilesOff() throws Exception {
+    options.setPeriodicCompactionSeconds(30 * 24 * 3600); // Flink sets this by default.
+    assertEngineHas("min_blob_size = auto");
+    options.setMinBlobSize(0);
+    assertEngineHas("min_blob_size = 0");
+    options.setMinBlobSize(100);
+    assertEngineHas("min_blob_size = auto");
+    options.setEnableBlobFiles(false);
+    assertEngineHas("min_blob_size = 0");
+    List<ColumnFamilyDescriptor> families = new ArrayList<>();
+    OptionsUtil.loadLatestOptions(
+        new ConfigOptions(), directory.resolve("db").toString(), new DBOptions(), families);
+    options.copy(families.get(0).getOptions());
+    assertEngineHas("min_blob_size = 0");
+  }
+
+  @Test
+  void defaultsThatWereReadBackKeepAutomaticBlobFiles() throws Exception {
+    Path file = directory.resolve("options.ini");
+    Files.writeString(file, "[CFOptions \"default\"]\nenable_blob_files=false\nmin_blob_size=0\n");
+    List<ColumnFamilyDescriptor> families = new ArrayList<>();
+    OptionsUtil.loadOptionsFromFile(
+        new ConfigOptions(), file.toString(), new DBOptions(), families);
+    options.copy(families.get(0).getOptions());
+    Path saved = directory.resolve("db/OPTIONS");
+    try (RocksDB db = open("db")) {
+      assertFalse(db.getOptions().enableBlobFiles());
+      db.setOptions(db.getOptions().setWriteBufferSize(1 << 20).build());
+      assertTrue(Files.readAllLines(saved).contains("min_blob_size = auto"));
+      db.setOptions(db.getOptions().setEnableBlobFiles(false).build());
+      assertTrue(Files.readAllLines(saved).contains("min_blob_size = 0"));
+    }
+  }
+
+  @Test
   void wrongTextsAreRejected() {
     for (String text :
         List.of(
