@@ -165,6 +165,10 @@ absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db) {
   return files;
 }
 
+std::shared_ptr<Logger> InfoLogOf(const DB& db) {
+  return DbAccess::CoreOf(db)->reader().deps().log;
+}
+
 void ReleaseEvents(DB& db) {
   if (const DbDeps* const deps = DepsOf(db)) deps->events.Release();
 }

@@ -84,6 +84,9 @@ struct NamedFiles {
 // wait like a synced write. A copy may add the WALs of later calls.
 absl::StatusOr<NamedFiles> NamedFilesOf(const DB& db);
 
+// Returns the logger that `db` writes to, which by default is the file LOG.
+std::shared_ptr<Logger> InfoLogOf(const DB& db);
+
 // See BindingOptions::holds_events. Throws no exception.
 void ReleaseEvents(DB& db);
 

@@ -242,6 +242,9 @@ Handle* OpenDatabase(
     options.listeners.push_back(handle->events);
   }
   handle->db = OpenEngine(request, options);
+  if (given.log_relay != nullptr) {
+    given.log_relay->Connect(bindings::InfoLogOf(*handle->db));
+  }
   handle->CheckComparators();
   if (needs_empty_log && handle->db->GetMetrics().memtable_entries != 0) {
     throw Error("Corruption: " + request.path +

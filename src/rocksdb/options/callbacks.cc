@@ -56,7 +56,7 @@ class CallbackComparator final : public BindingComparator {
   const std::shared_ptr<Refusal> refusal_;
 };
 
-class CallbackFilter final : public CompactionFilter {
+class CallbackFilter final : public OperandAwareFilter {
  public:
   CallbackFilter(rocksdb_c::Filter filter, int level,
                  std::unique_ptr<rocksdb_compactionfilter_t> owned)
@@ -66,20 +66,32 @@ class CallbackFilter final : public CompactionFilter {
 
   Decision Filter(std::string_view key, std::string_view value,
                   std::string* new_value) override {
-    if (filter_.mutex == nullptr) return Call(key, value, new_value);
+    if (filter_.mutex == nullptr) {
+      return Call(filter_.filter, key, value, new_value);
+    }
     const MutexLock lock(*filter_.mutex);
-    return Call(key, value, new_value);
+    return Call(filter_.filter, key, value, new_value);
+  }
+
+  bool FiltersOperands() const override {
+    return filter_.filter_operand != nullptr;
+  }
+  // Such a filter comes from a factory, so it has no mutex.
+  Decision FilterOperand(std::string_view key, std::string_view operand,
+                         std::string* new_operand) override {
+    return Call(filter_.filter_operand, key, operand, new_operand);
   }
 
  private:
-  Decision Call(std::string_view key, std::string_view value,
+  Decision Call(decltype(rocksdb_c::Filter::filter) callback,
+                std::string_view key, std::string_view value,
                 std::string* new_value) {
     char* changed = nullptr;  // It stays the callback's.
     size_t size = 0;
     unsigned char is_changed = 0;
-    const unsigned char removes = filter_.filter(
-        filter_.state, level_, NotNull(key), key.size(), NotNull(value),
-        value.size(), &changed, &size, &is_changed);
+    const unsigned char removes =
+        callback(filter_.state, level_, NotNull(key), key.size(),
+                 NotNull(value), value.size(), &changed, &size, &is_changed);
     CheckCallback();
     if (removes != 0) return Decision::kRemove;
     if (is_changed == 0) return Decision::kKeep;

@@ -21,6 +21,7 @@
 #include "lissom/comparator.h"
 #include "lissom/logger.h"
 #include "lissom/merge_operator.h"
+#include "src/rocksdb/options/log_relay.h"
 #include "util/threads/mutex.h"
 
 namespace lissom::rocksdb_c {
@@ -94,6 +95,8 @@ struct Filter {
                           char**, size_t*, unsigned char*) = nullptr;
   bool ignores_snapshots = true;
   std::shared_ptr<Mutex> mutex = nullptr;  // If it is set, each call holds it.
+  // It gets the merge operands. Only a C++ filter has it, as in RocksDB.
+  decltype(filter) filter_operand = nullptr;
 };
 
 // RocksDB has no such filters either: its compactions fail.
@@ -194,6 +197,8 @@ struct rocksdb_slicetransform_t final
 
 struct rocksdb_logger_t {
   std::optional<lissom::rocksdb_c::LogTarget> target;  // nullopt: the file LOG.
+  // For the program's own lines in that file. May be null.
+  std::shared_ptr<lissom::rocksdb_c::LogRelay> relay = nullptr;
 };
 
 #endif  // LISSOM_SRC_ROCKSDB_OPTIONS_CALLBACKS_H_

@@ -181,7 +181,9 @@ void OptionsSetEnv(rocksdb_options_t* options, rocksdb_env_t* env) {
 }
 
 void OptionsSetInfoLog(rocksdb_options_t* options, rocksdb_logger_t* logger) {
-  if (logger != nullptr) options->log_target = logger->target;
+  if (logger == nullptr) return;
+  options->log_target = logger->target;
+  options->log_relay = logger->relay;
 }
 
 rocksdb_logger_t* OptionsGetInfoLog(rocksdb_options_t* options) {

@@ -64,6 +64,7 @@ struct rocksdb_options_t : lissom::rocksdb_c::OptionsSettings {
   std::shared_ptr<lissom::FileSystem> files =
       lissom::WithDescriptorRetries(lissom::FileSystem::Posix());
   std::optional<lissom::rocksdb_c::LogTarget> log_target;
+  std::shared_ptr<lissom::rocksdb_c::LogRelay> log_relay;
   std::shared_ptr<lissom::RateLimiter> rate_limiter;
   std::shared_ptr<lissom::rocksdb_c::MemtableLimit> memtable_limit;
   std::shared_ptr<lissom::rocksdb_c::FileManager> file_manager;
