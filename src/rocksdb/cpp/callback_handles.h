@@ -116,18 +116,18 @@ struct MergeState : State<MergeState> {
   std::shared_ptr<Logger> logger;
 };
 
-// `logger` may be null, but the operator always gets one.
+// `logger` is null only in options with which no database is opened.
 inline rocksdb_mergeoperator_t* NewMergeHandle(
     const std::shared_ptr<const MergeOperator>& merger,
     const std::shared_ptr<Logger>& logger) {
-  return MergeState::NewHandle(
-      {{merger->Name()}, merger, logger ? logger : SilentLogger()},
-      rocksdb_mergeoperator_create, MergeState::Full, MergeState::Partial,
-      nullptr);
+  return MergeState::NewHandle({{merger->Name()}, merger, logger},
+                               rocksdb_mergeoperator_create, MergeState::Full,
+                               MergeState::Partial, nullptr);
 }
 
 // The filter of one compaction.
 struct FilterState : State<FilterState> {
+  template <CompactionFilter::ValueType kType>
   static unsigned char Run(void* state, int level, const char* key,
                            size_t key_size, const char* value, size_t size,
                            char** result, size_t* result_size,
@@ -137,8 +137,7 @@ struct FilterState : State<FilterState> {
     self.new_value.clear();
     const Decision decision = Reported(Decision::kKeep, [&] {
       std::string unused;
-      return self.filter->FilterV2(level, {key, key_size},
-                                   CompactionFilter::kValue, {value, size},
+      return self.filter->FilterV2(level, {key, key_size}, kType, {value, size},
                                    &self.new_value, &unused);
     });
     *result = self.new_value.data();
@@ -163,7 +162,9 @@ struct FactoryState : State<FactoryState> {
     const bool ignores_snapshots = filter->IgnoreSnapshots();
     rocksdb_compactionfilter_t* const handle = FilterState::NewHandle(
         {{}, filter, std::move(owned), {}}, rocksdb_compactionfilter_create,
-        FilterState::Run);
+        FilterState::Run<CompactionFilter::kValue>);
+    rocksdb_cpp_filter_operands(
+        handle, FilterState::Run<CompactionFilter::kMergeOperand>);
     rocksdb_compactionfilter_set_ignore_snapshots(handle, ignores_snapshots);
     return handle;
   }

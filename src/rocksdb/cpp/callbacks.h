@@ -38,6 +38,32 @@ struct BytewiseOrder final : Comparator {
   int Compare(const Slice& a, const Slice& b) const override {
     return kIsReverse ? b.compare(a) : a.compare(b);
   }
+  void FindShortestSeparator(std::string* start,
+                             const Slice& limit) const override {
+    const size_t same = limit.difference_offset(*start);
+    if (same == start->size() || same == limit.size()) return;
+    if (Compare(*start, limit) > 0) return;
+    if (kIsReverse) return start->resize(same + 1);
+    // If the first different byte cannot grow, the result would be `limit`.
+    const bool can_grow = same + 1 < limit.size() ||
+                          static_cast<char>((*start)[same] + 1) != limit[same];
+    CutAfterIncrement(start, can_grow ? same : same + 1);
+  }
+  void FindShortSuccessor(std::string* key) const override {
+    if (!kIsReverse) CutAfterIncrement(key, 0);
+  }
+  bool CanKeysWithDifferentByteContentsBeEqual() const override {
+    return false;
+  }
+
+ private:
+  // Increments the first byte from `from` on that can grow, if there is one.
+  static void CutAfterIncrement(std::string* key, size_t from) {
+    const size_t index = key->find_first_not_of('\xff', from);
+    if (index == std::string::npos) return;
+    key->resize(index + 1);
+    key->back() = static_cast<char>(key->back() + 1);
+  }
 };
 
 }  // namespace lissom_c
@@ -140,7 +166,7 @@ class AssociativeMergeOperator : public MergeOperator {
   }
 };
 
-// Removes or changes values during compactions. It never sees merge operands.
+// Removes or changes values and merge operands during compactions.
 class CompactionFilter {
  public:
   enum ValueType { kValue, kMergeOperand, kBlobIndex };
@@ -159,20 +185,24 @@ class CompactionFilter {
                       bool* /*value_changed*/) const {
     return false;
   }
-  virtual Decision FilterV2(int level, const Slice& key, ValueType /*type*/,
+  // Returns true to remove the operand.
+  virtual bool FilterMergeOperand(int /*level*/, const Slice& /*key*/,
+                                  const Slice& /*operand*/) const {
+    return false;
+  }
+  virtual Decision FilterV2(int level, const Slice& key, ValueType type,
                             const Slice& value, std::string* new_value,
                             std::string* /*skip_until*/) const {
     bool changed = false;
-    if (Filter(level, key, value, new_value, &changed)) {
+    if (type == kMergeOperand
+            ? FilterMergeOperand(level, key, value)
+            : Filter(level, key, value, new_value, &changed)) {
       return Decision::kRemove;
     }
     return changed ? Decision::kChangeValue : Decision::kKeep;
   }
   virtual bool IgnoreSnapshots() const { return true; }
-  // The library would not call these, so overriding them must not compile.
-  virtual bool FilterMergeOperand(int, const Slice&, const Slice&) const final {
-    return false;
-  }
+  // The library would not call it, so overriding it must not compile.
   virtual Decision FilterBlobByKey(int, const Slice&, std::string*,
                                    std::string*) const = delete;
 };
@@ -209,12 +239,26 @@ class StockPrefix final : public SliceTransform {
   explicit StockPrefix(std::string id) : id_(std::move(id)) {
     if (id_ != "noop") length_ = std::stoull(id_.substr(id_.find(':') + 1));
   }
-  const char* Name() const override { return id_.c_str(); }
+  const char* Name() const override {
+    return id_[0] == 'f'   ? "rocksdb.FixedPrefix"
+           : id_[0] == 'c' ? "rocksdb.CappedPrefix"
+                           : "rocksdb.Noop";
+  }
   Slice Transform(const Slice& key) const override {
     return key.ToStringView().substr(0, length_);
   }
   bool InDomain(const Slice& key) const override {
     return id_[0] != 'f' || key.size() >= length_;
+  }
+  bool InRange(const Slice& prefix) const override {
+    return id_[0] == 'f' ? prefix.size() == length_ : prefix.size() <= length_;
+  }
+  bool FullLengthEnabled(size_t* length) const override {
+    if (id_ != "noop") *length = length_;
+    return id_ != "noop";
+  }
+  bool SameResultWhenAppended(const Slice& prefix) const override {
+    return prefix.size() >= length_;
   }
   const char* LissomId() const override { return id_.c_str(); }
 

@@ -51,6 +51,7 @@ std::map<std::string, std::string> AllValuesOf(const rocksdb_options_t& given) {
   std::map<std::string, std::string> values = {
       {"compression_per_level", ""},
       {"db_log_dir", ""},
+      {"lissom_blob_files_off", TurnsBlobFilesOff(given) ? "1" : "0"},
       {"comparator", given.order.name}};
   const auto add = [&](const std::string& prefix, const auto& settings,
                        const auto& table) {
@@ -213,6 +214,26 @@ void rocksdb_cpp_optimize_for_small_db(rocksdb_options_t* options) try {
       options);
 } catch (...) {
   options->mark.SetToException();
+}
+
+void rocksdb_cpp_filter_operands(rocksdb_compactionfilter_t* filter,
+                                 decltype(binding::Filter::filter) callback) {
+  filter->filter.filter_operand = callback;
+}
+
+rocksdb_logger_t* rocksdb_cpp_create_file_logger() {
+  return binding::Reporting(nullptr, [] {
+    return new rocksdb_logger_t{std::nullopt,
+                                std::make_shared<binding::LogRelay>()};
+  });
+}
+
+void rocksdb_cpp_log(rocksdb_logger_t* logger, int level, const char* line) {
+  constexpr int kHeaderLevel = 5;  // It is the highest, but means no error.
+  const int ours = level >= kHeaderLevel ? 0 : std::clamp(level, 1, 3) - 1;
+  binding::Reporting(nullptr, [&] {
+    logger->relay->Log(static_cast<lissom::LogLevel>(ours), line);
+  });
 }
 
 void rocksdb_cpp_fail_callback(const char* message) {

@@ -36,6 +36,18 @@ void rocksdb_cpp_set_comparator(rocksdb_options_t* options, void* state,
                                 const char* name, char** error);
 void rocksdb_cpp_optimize_for_small_db(rocksdb_options_t*);
 
+// Makes a filter that a factory returns see merge operands too.
+void rocksdb_cpp_filter_operands(
+    rocksdb_compactionfilter_t* filter,
+    unsigned char (*callback)(void*, int, const char*, size_t, const char*,
+                              size_t, char**, size_t*, unsigned char*));
+
+// Returns a logger for rocksdb_options_set_info_log. The database that is
+// opened with it writes its usual LOG, and rocksdb_cpp_log adds lines to that
+// file. Returns null if there is no memory.
+rocksdb_logger_t* rocksdb_cpp_create_file_logger();
+void rocksdb_cpp_log(rocksdb_logger_t* logger, int level, const char* line);
+
 // A compaction filter, its factory or a prefix extractor calls this before it
 // returns. The compaction or the iterator then fails with `message`.
 void rocksdb_cpp_fail_callback(const char* message);

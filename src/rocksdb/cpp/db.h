@@ -369,12 +369,13 @@ class DB {
   // Calls `open`, which is like rocksdb_open_column_families but may take
   // `more` arguments. `handles` may be null.
   template <typename Database, typename Function, typename... More>
-  static Status OpenWith(const DBOptions& options, const std::string& path,
+  static Status OpenWith(const DBOptions& given, const std::string& path,
                          const Descriptors& families, Families* handles,
                          lissom_c::Opened<Database> result, bool read_only,
                          Function open, More... more) {
     result.Set(nullptr);
     if (handles != nullptr) handles->clear();
+    const DBOptions options = lissom_c::WithLogger(given);
     Status status;
     std::vector<lissom_c::OptionsHandle> owners;
     std::vector<const rocksdb_options_t*> translated;
@@ -390,7 +391,6 @@ class DB {
     DB& db = *opened;
     db.path_ = path;
     db.options_ = options;
-    if (!options.info_log) db.options_.info_log = lissom_c::SilentLogger();
     std::vector<rocksdb_column_family_handle_t*> made(families.size());
     char* error = nullptr;
     db.db_ =

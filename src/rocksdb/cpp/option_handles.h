@@ -74,6 +74,10 @@ void TakeTexts(const std::string& prefix, const Texts& texts, Fields& options) {
 inline void AddFamilyTexts(const ColumnFamilyOptions& family, bool all,
                            Texts& texts) {
   AddTexts<AdvancedColumnFamilyOptions>("", family, all, texts);
+  // In a string, the defaults of these two would turn automatic blob files off.
+  if (!family.enable_blob_files) texts.erase("enable_blob_files");
+  if (family.min_blob_size == 0) texts.erase("min_blob_size");
+  if (family.lissom_blob_files_off) texts.emplace("enable_blob_files", "false");
   for (const CompressionType type : family.compression_per_level) {
     std::string& levels = texts["compression_per_level"];
     levels += (levels.empty() ? "" : ":") + TextOf(type);
@@ -97,9 +101,20 @@ inline void AddFamilyTexts(const ColumnFamilyOptions& family, bool all,
   }
 }
 
+// Returns the options with which to open a database. If they have no logger, or
+// that of another database's LOG, they get a new one.
+inline DBOptions WithLogger(DBOptions options) {
+  if (!options.info_log || options.info_log->LissomHandle()) {
+    options.info_log = std::make_shared<FileLogger>(options.info_log_level);
+  }
+  return options;
+}
+
 inline void SetObjects(const DBOptions& from, rocksdb_options_t* to) {
   if (from.env) rocksdb_options_set_env(to, from.env->LissomHandle());
-  if (from.info_log && from.info_log != SilentLogger()) {
+  if (from.info_log && from.info_log->LissomHandle()) {
+    rocksdb_options_set_info_log(to, from.info_log->LissomHandle());
+  } else if (from.info_log) {
     const auto logger = Own(
         rocksdb_logger_create_callback_logger(0, LogLine, from.info_log.get()),
         rocksdb_logger_destroy);
@@ -218,6 +233,8 @@ inline void TakeChanges(const Texts& changes, Options& options) {
       options.rate_limiter.reset(rate ? NewGenericRateLimiter(rate) : nullptr);
     } else if (name == "compaction_filter_factory") {
       options.compaction_filter_factory.reset();
+    } else if (name == "lissom_blob_files_off") {
+      options.lissom_blob_files_off = value == "1";
     } else if (name == "compression_per_level") {
       options.compression_per_level.clear();
       std::istringstream levels(value);

@@ -13,7 +13,12 @@ Status FromText(const Struct& base, const std::string& text, Struct* result) {
   Texts others;  // The options that `Struct` lacks.
   if (!std::is_base_of_v<DBOptions, Struct>)
     AddTexts<DatabaseFields>("", {}, true, others);
-  if (std::is_same_v<DBOptions, Struct>) AddFamilyTexts({}, true, others);
+  if (std::is_same_v<DBOptions, Struct>) {
+    AddFamilyTexts({}, true, others);
+    others.insert({{"enable_blob_files", ""},
+                   {"min_blob_size", ""},
+                   {"lissom_blob_files_off", ""}});
+  }
   const auto parse = [&](rocksdb_options_t* handle) {
     return Call(rocksdb_get_options_from_string, handle, text.c_str(), handle);
   };

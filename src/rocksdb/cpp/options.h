@@ -83,6 +83,8 @@ struct ColumnFamilyOptions : AdvancedColumnFamilyOptions {
   std::shared_ptr<const SliceTransform> prefix_extractor;
   std::shared_ptr<TableFactory> table_factory{NewBlockBasedTableFactory()};
   std::vector<CompressionType> compression_per_level;
+  // An option string has turned blob files off, also the automatic ones.
+  bool lissom_blob_files_off = false;
   // These are ignored.
   std::shared_ptr<Cache> blob_cache;
   std::vector<int> max_bytes_for_level_multiplier_additional =

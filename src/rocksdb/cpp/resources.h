@@ -116,6 +116,8 @@ class Logger {
   virtual size_t GetLogFileSize() const { return SIZE_MAX; }
   virtual InfoLogLevel GetInfoLogLevel() const { return level_; }
   virtual void SetInfoLogLevel(const InfoLogLevel level) { level_ = level; }
+  // Returns null unless this logger writes the file LOG.
+  virtual rocksdb_logger_t* LissomHandle() const { return nullptr; }
 
  private:
   InfoLogLevel level_;
@@ -130,11 +132,26 @@ inline void Log(InfoLogLevel level, Logger* logger, const char* format, ...) {
   va_end(arguments);
 }
 namespace lissom_c {
-// What GetOptions returns in place of the logger that writes the file LOG.
-inline const std::shared_ptr<Logger>& SilentLogger() {
-  static const auto* const logger = new auto(std::make_shared<Logger>());
-  return *logger;
-}
+// The logger of a database that was opened without one.
+class FileLogger final : public Logger {
+ public:
+  using Logger::Logger;
+  void Logv(const char* format, va_list arguments) override {
+    Logv(INFO_LEVEL, format, arguments);
+  }
+  void Logv(InfoLogLevel level, const char* format,
+            va_list arguments) override {
+    if (level < GetInfoLogLevel()) return;
+    char line[4096];  // LOG would cut a longer line too.
+    if (std::vsnprintf(line, sizeof(line), format, arguments) < 0) return;
+    rocksdb_cpp_log(handle_.get(), level, line);
+  }
+  rocksdb_logger_t* LissomHandle() const override { return handle_.get(); }
+
+ private:
+  Owner<rocksdb_logger_t> handle_ =
+      Own(rocksdb_cpp_create_file_logger(), rocksdb_logger_destroy);
+};
 }  // namespace lissom_c
 // Shorter forms of Log, such as Warn.
 #include <rocksdb/lissom/log.inc>
@@ -167,20 +184,21 @@ class WriteBufferManager final {
             {}) {}
 };
 
-// Limits the rate at which flushes and compactions write.
+// Limits the rate at which flushes and compactions write. Reads have no limit.
 class RateLimiter final {
 #include <rocksdb/lissom/RateLimiter.inc>
-  enum class Mode { kReadsOnly, kWritesOnly, kAllIo };  // It is ignored.
+  enum class Mode { kReadsOnly, kWritesOnly, kAllIo };
 };
 
-inline RateLimiter* NewGenericRateLimiter(int64_t bytes_per_second,
-                                          int64_t refill_micros = 100000,
-                                          int32_t fairness = 10,
-                                          RateLimiter::Mode = {},
-                                          bool /*auto_tuned*/ = false) {
-  return new RateLimiter(
-      rocksdb_ratelimiter_create(bytes_per_second, refill_micros, fairness),
-      {});
+inline RateLimiter* NewGenericRateLimiter(
+    int64_t bytes_per_second, int64_t refill_micros = 100000,
+    int32_t fairness = 10,
+    RateLimiter::Mode mode = RateLimiter::Mode::kWritesOnly,
+    bool auto_tuned = false) {
+  return new RateLimiter(rocksdb_ratelimiter_create_with_mode(
+                             bytes_per_second, refill_micros, fairness,
+                             static_cast<int>(mode), auto_tuned),
+                         {});
 }
 
 }  // namespace ROCKSDB_NAMESPACE

@@ -20,6 +20,7 @@ lissom_test(prefix_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(iterator_bounds_test THREADS DEPS lissom::rocksdb_parts)
 lissom_test(timestamps_recovery_test THREADS DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(timestamps_test THREADS DEPS lissom::rocksdb_parts lissom::util)
+lissom_test(cpp_callbacks_test THREADS ALONE DEPS lissom::rocksdb_parts lissom::util)
 lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
 # It is alone because it defines classes with the names of those of the real RocksDB.
 lissom_test(cpp_test THREADS ALONE DEPS lissom::rocksdb_parts)

@@ -100,9 +100,6 @@ class GenerateCppTest(unittest.TestCase):
             "timestamp": "auto time = ReadOptions().timestamp;",
             "kRemoveAndSkipUntil":
                 "auto skip = CompactionFilter::Decision::kRemoveAndSkipUntil;",
-            "FilterMergeOperand":
-                "struct Old : CompactionFilter { bool FilterMergeOperand("
-                "int, const Slice&, const Slice&) const; };",
             "FilterBlobByKey":
                 "struct Blob : CompactionFilter { Decision FilterBlobByKey("
                 "int, const Slice&, std::string*, std::string*) const; };",
