@@ -153,7 +153,11 @@ void CheckIsNoTtlDatabase(const OpenRequest& request, const Options& options) {
     Refuse("an open without a TTL of " + request.path +
            ", which is a database with a TTL. Its values would lack the four "
            "bytes of write time that RocksDB leaves at their end. Open it with "
-           "a TTL, which may be 0");
+           "a TTL, which may be 0" +
+           (request.read_only
+                ? ". Only DBWithTTL in C++ and TtlDB in Java can do that "
+                  "read-only; in C, open a checkpoint or a copy with a TTL of 0"
+                : ""));
   }
 }
 

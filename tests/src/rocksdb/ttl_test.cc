@@ -126,6 +126,8 @@ class CTtl : public c_helpers::CFixture {
             ErrorOf(rocksdb_optimistictransactiondb_open, options_, path),
             ErrorOf(rocksdb_transactiondb_open, options_, locks.get(), path)}),
         testing::Each(Refuses("an open without a TTL")));
+    EXPECT_THAT(ErrorOf(rocksdb_open_as_secondary, options_, path, path),
+                Refuses("in C, open a checkpoint or a copy"));
   }
   std::string Merge(const std::string& key) {
     return ErrorOf(rocksdb_merge, db_, write_, key.data(), key.size(),
