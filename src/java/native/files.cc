@@ -76,7 +76,7 @@ jbyteArray BatchOfFeed(rocksdb_wal_iterator_t* feed) {
   return feed->batch.has_value() ? NewByteArray(feed->batch->bytes()) : nullptr;
 }
 
-const Natives kFeedNatives("TransactionLogIterator",
+const Natives kFeedNatives("WalIterator",
                            {Native<c::GetUpdatesSince>("create"),
                             Native<Delete<rocksdb_wal_iterator_t>>("free"),
                             Native<c::WalIterNext>("advance"),

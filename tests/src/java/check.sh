@@ -25,7 +25,7 @@ step_contents() { "$root/tests/packaging/jar.sh" "$lissom_jar"; }
 # The tests compare our classes with those of these versions, and our defaults with the first.
 rocksdb_jars() {
   local name
-  for name in org.rocksdb:rocksdbjni:{11.8.1,10.1.3,9.8.4,8.3.2,7.9.2}:jar:linux64 \
+  for name in org.rocksdb:rocksdbjni:{11.14.0,11.8.1,10.1.3,9.8.4,8.3.2,7.9.2}:jar:linux64 \
     com.ververica:frocksdbjni:{8.10.0-ververica-1.0,6.20.3-ververica-2.0}; do
     artifact "$name" || return
   done
@@ -58,7 +58,7 @@ random_calls() {  # random_calls JAR SEED [FLAG_OF_JAVA...]
 step_compare() {
   local rocksdb seed=${LISSOM_SEED:-$RANDOM$RANDOM}
   echo "LISSOM_SEED=$seed"
-  rocksdb=$(artifact org.rocksdb:rocksdbjni:10.1.3)
+  rocksdb=$(artifact org.rocksdb:rocksdbjni:11.14.0)
   compile_java "$work/compare" "$lissom_jar" "$here/compare"  # The same source must suit both.
   compile_java "$work/compare" "$rocksdb" "$here/compare"
   random_calls "$rocksdb" "$seed" >"$work/rocksdb.txt"

@@ -5,7 +5,7 @@ package org.rocksdb;
  * same background threads.
  */
 public abstract class Env extends RocksObject {
-  private static final int[] THREADS = {0, 1, 1, 0}; // For each priority. Guarded by itself.
+  private static final int[] THREADS = {0, 1, 1, 0, 0}; // For each priority. Guarded by itself.
 
   final Resource files; // Null: those of the operating system.
 

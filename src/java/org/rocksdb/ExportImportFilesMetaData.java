@@ -25,6 +25,7 @@ public class ExportImportFilesMetaData extends RocksObject {
       List<ExportImportFilesMetaData> exports)
       throws RocksDBException {
     options.checkOpen();
+    options.checkServed();
     try (Call call = Call.begin()) {
       long[] addresses = exports.stream().mapToLong(it -> call.use(it.handle)).toArray();
       long familyOptions = call.own(NativeOptions.of(null, family.getOptions()));

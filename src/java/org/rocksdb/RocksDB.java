@@ -90,7 +90,7 @@ public class RocksDB extends RocksObject {
   }
 
   public static Version rocksdbVersion() {
-    return new Version((byte) 11, (byte) 8, (byte) 1);
+    return new Version((byte) 11, (byte) 14, (byte) 0);
   }
 
   /**

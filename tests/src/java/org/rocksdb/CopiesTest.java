@@ -161,6 +161,21 @@ class CopiesTest extends DatabaseFixture {
   }
 
   @Test
+  void theFeedIsAWalIteratorThatPollsForNewWrites() throws Exception {
+    put("a");
+    try (WalIterator feed = db.getUpdatesSince(1)) {
+      feed.next();
+      assertEquals(false, feed.isValid());
+      put("b");
+      feed.next();
+      feed.status();
+      WalIterator.BatchResult update = feed.getBatch();
+      assertEquals(2, update.sequenceNumber());
+      assertEquals(1, update.writeBatch().count());
+    }
+  }
+
+  @Test
   void listsItsLogsWithThoseThatAreOnlyKept() throws Exception {
     Files.createFile(Path.of(path("db"), "program.log"));
     db.disableFileDeletions();

@@ -42,6 +42,21 @@ class FamilyExportTest extends DatabaseFixture {
   }
 
   @Test
+  void rejectsTheOptionsThatDependOnTheAgeOrTheLossOfFiles() throws Exception {
+    ExportImportFilesMetaData export = exportOf("old", "a");
+    ColumnFamilyDescriptor family = new ColumnFamilyDescriptor(bytes("new"));
+    var importing = new ImportColumnFamilyOptions().setRejectTooOldFile(true);
+    var ingesting = new IngestExternalFileOptions().setRejectTooOldFile(true);
+    var compacting = new CompactRangeOptions().setSkipMissingBlobFiles(true);
+    assertFails(
+        Code.NotSupported, () -> db.createColumnFamilyWithImport(family, importing, export));
+    assertFails(Code.NotSupported, () -> db.ingestExternalFile(List.of(path("x")), ingesting));
+    assertFails(
+        Code.NotSupported,
+        () -> db.compactRange(db.getDefaultColumnFamily(), null, null, compacting));
+  }
+
+  @Test
   void importsSeveralExportsUnlessTheyOverlap() throws Exception {
     ExportImportFilesMetaData low = exportOf("low", "a", "c", "c");
     ExportImportFilesMetaData high = exportOf("high", "d");

@@ -294,6 +294,23 @@ class OptionEffectsTest {
   }
 
   @Test
+  void aWriteBufferManagerKeepsItsFlushPolicy() throws Exception {
+    Cache cache = new LRUCache(8 << 20);
+    assertEquals(
+        WriteBufferManagerFlushPolicy.FLUSH_OLDEST,
+        new WriteBufferManager(1 << 20, cache).flushPolicy());
+    WriteBufferManager manager =
+        new WriteBufferManager(1 << 20, cache, true, WriteBufferManagerFlushPolicy.FLUSH_LARGEST);
+    assertEquals(WriteBufferManagerFlushPolicy.FLUSH_LARGEST, manager.flushPolicy());
+    options.setWriteBufferManager(manager);
+    try (RocksDB db = open("db")) {
+      manager.setFlushPolicy(WriteBufferManagerFlushPolicy.FLUSH_LARGEST_ACROSS_DBS);
+      fill(db);
+    }
+    assertEquals(WriteBufferManagerFlushPolicy.FLUSH_LARGEST_ACROSS_DBS, manager.flushPolicy());
+  }
+
+  @Test
   void parsesEscapedColons() {
     for (String times : List.of("01\\:00-05\\:30", "01:00-05:30")) {
       var parsed = MutableDBOptions.parse("daily_offpeak_time_utc=" + times);

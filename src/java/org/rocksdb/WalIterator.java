@@ -7,14 +7,14 @@ import java.nio.ByteOrder;
  * Iterates over the batches in a database's WAL. An ingestion, or a write that skipped the WAL,
  * ends the iteration with an error, so call {@link #status} after the last batch.
  */
-public class TransactionLogIterator extends RocksObject {
+public class WalIterator extends RocksObject {
   private byte[] batch; // Null at the end.
   private RocksDBException error;
 
-  TransactionLogIterator(RocksDB db, long sequence) throws RocksDBException {
+  WalIterator(RocksDB db, long sequence) throws RocksDBException {
     try (Call call = Call.begin()) {
       long feed = create(call.use(db.handle), sequence, 0);
-      handle = NativeHandle.of("log iterator", feed, TransactionLogIterator::free, db.handle);
+      handle = NativeHandle.of("log iterator", feed, WalIterator::free, db.handle);
       batch = read(call.useAlone(handle));
     }
   }
