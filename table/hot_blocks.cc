@@ -104,20 +104,4 @@ absl::Status CacheSuccessors(const TableReader& table, const HotBlock& hot) {
   return absl::OkStatus();
 }
 
-bool IsIndexCached(const TableReader& table) {
-  const TableIndex& index = table.index();
-  return index.single || index.fetcher->PeekPartition(index.top->handle(
-                             index.top->count() / 2)) != nullptr;
-}
-
-absl::Status CacheIndex(const TableReader& table, int64_t& budget) {
-  const TableIndex& index = table.index();
-  for (uint32_t p = 0; p < index.top->count() && budget > 0; ++p) {
-    Ref<const IndexBlock> partition;
-    LISSOM_RETURN_IF_ERROR(index.Partition(p, kReadsOfSuccessors, &partition));
-    budget -= static_cast<int64_t>(partition->charge());
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace lissom

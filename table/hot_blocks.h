@@ -39,13 +39,6 @@ absl::Status TakeHotBlocks(
 // most of these blocks would be read in vain.
 absl::Status CacheSuccessors(const TableReader& table, const HotBlock& hot);
 
-// Is the middle partition of the table's index in memory? Requires: the caller
-// is inside an EpochGuard.
-bool IsIndexCached(const TableReader& table);
-// Puts the partitions of the index, with their filters, into the cache, and
-// subtracts their bytes from `budget`. It stops when that is used up.
-absl::Status CacheIndex(const TableReader& table, int64_t& budget);
-
 }  // namespace lissom
 
 #endif  // LISSOM_TABLE_HOT_BLOCKS_H_

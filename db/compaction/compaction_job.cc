@@ -179,8 +179,6 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
                                    ? plan.keeps_values_apart
                                    : Separates(input.options, deps.source);
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
-  options.fill_indexes =
-      WantsIndexesCached(deps.source, plan.version->TableBytes());
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
   // result could be divided and merged again forever: while a table is written,

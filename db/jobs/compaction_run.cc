@@ -388,7 +388,6 @@ class CompactionManager::Run {
         deps_.writes.Latch(applied);  // This is worse than a failed compaction.
         return absl::CancelledError("its edit could not be applied");
       }
-      if (!pause.has_value()) deps_.output.PrepareForReads(result.edit);
       MutexLock lock(deps_.mu);
       // The compaction has succeeded. If there is no memory for a View without
       // its inputs, reads use them until the next View.

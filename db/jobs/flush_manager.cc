@@ -200,7 +200,6 @@ absl::Status FlushManager::Finish(Group& group, absl::Status status) {
   group.is_finished = true;
   VersionEdit edit;
   if (status.ok()) status = Guarded([&] { return Install(group, edit); });
-  if (status.ok()) deps_.output.PrepareForReads(edit);
   const absl::Duration end = deps_.metrics.Now();
   for (Flushing& flushed : group.memtables)
     flushed.event.time = end - flushed.start;

@@ -6,7 +6,6 @@
 #include "db/data_files/blob_format.h"
 #include "db/filename.h"
 #include "db/jobs/file_cleaner.h"
-#include "db/output/cache_use.h"
 #include "lissom/rate_limiter.h"
 #include "util/guarded.h"
 #include "util/memory/compression.h"
@@ -180,32 +179,6 @@ double JobOutput::MeasureLimiter(uint64_t plan_bytes,
 absl::Status JobOutput::Apply(const VersionEdit& edit) {
   const DbState::Editing editing(deps_.state, StallCause::kManifest);
   return deps_.versions.Apply(edit);
-}
-
-void JobOutput::PrepareForReads(const VersionEdit& edit) {
-  constexpr uint64_t kMinReads = 16;
-  if (deps_.state.stopping()) return;
-  const uint64_t reads = deps_.metrics.Sum(Counter::kGets) +
-                         deps_.metrics.Sum(Counter::kMultiGetKeys) +
-                         deps_.metrics.Sum(Counter::kSeeks);
-  // If the throttle is active, writers are waiting for this job.
-  const bool serves_reads =
-      !deps_.state.throttle().active() &&
-      reads >= reads_.load(std::memory_order_relaxed) + kMinReads;
-  if (serves_reads) reads_.store(reads, std::memory_order_relaxed);
-  const size_t max_bytes =
-      serves_reads ? deps_.options.block_cache_size.value_or(0) / 8 : 0;
-  for (auto begin = edit.added.begin(); begin != edit.added.end();) {
-    const uint32_t family = begin->table.family;
-    const auto end = std::find_if(
-        begin, edit.added.end(),
-        [&](const auto& next) { return next.table.family != family; });
-    Quietly([&] {
-      if (const auto version = deps_.versions.current(family))
-        LoadIndexes(*version, {begin, end}, max_bytes);
-    });
-    begin = end;
-  }
 }
 
 void JobOutput::TellOfTable(const VersionEdit::NewTable& added, uint64_t job,

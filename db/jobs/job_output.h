@@ -43,9 +43,6 @@ class JobOutput {
 
   // VersionSet::Apply, also on a full disk.
   absl::Status Apply(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
-  // Call this after an edit is applied, before reads see it. It opens the new
-  // tables and loads their indexes (cache_use.h). Throws no exception.
-  void PrepareForReads(const VersionEdit& edit) LISSOM_DB_UNLOCKED;
   // Posts the event of a table that is installed. Throws no exception.
   void TellOfTable(const VersionEdit::NewTable& added, uint64_t job,
                    const Family& family, std::string_view ingested_from = {});
@@ -61,8 +58,6 @@ class JobOutput {
                                      const std::function<bool()>& cancelled);
 
   const DbDeps deps_;
-  // The reads of the database up to the last PrepareForReads. Relaxed.
-  std::atomic<uint64_t> reads_{0};
   // Each of these failures is reported only once.
   std::atomic<bool> limiter_threw_{false};
   std::atomic<bool> merge_failed_{false};

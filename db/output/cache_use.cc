@@ -4,6 +4,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -55,21 +56,6 @@ const TableFile* TableWithNumber(const Version& version, int level,
   return nullptr;
 }
 
-// Does the cache have the indexes of the tables with numbers below `below`?
-bool AreIndexesCached(const Version& version, uint64_t below) {
-  int votes = 0;  // Of one old table of each level.
-  for (int n = 0; n < Version::kLevels; ++n) {
-    const Version::Level& level = version.level(n);
-    if (level.empty()) continue;
-    const TableFile& table = *level[level.size() / 2];
-    if (table.meta().number >= below) continue;
-    const EpochGuard guard;
-    const TableReader* const reader = table.Peek();
-    votes += reader != nullptr && IsIndexCached(*reader) ? 1 : -1;
-  }
-  return votes >= 0;
-}
-
 // `tables` are in the order of their keys.
 absl::Status CacheSuccessorsIn(std::span<const TableFile* const> tables,
                                const KeyOrder& order, const HotBlock& hot) {
@@ -101,31 +87,6 @@ bool IsMuchCached(std::initializer_list<Version::Tables> lists) {
 
 bool IsMuchCached(const Version& version) {
   return SampleIsMuchCached(version.summaries());
-}
-
-bool WantsIndexesCached(const TableSource& source, uint64_t bytes) {
-  // The first reads of a smaller column family have little to load.
-  return bytes >= uint64_t{16} << 20 && source.cache != nullptr &&
-         source.cache->usage() < source.cache->capacity() / 2;
-}
-
-void LoadIndexes(const Version& version,
-                 std::span<const VersionEdit::NewTable> tables,
-                 size_t max_bytes) {
-  const bool loads =
-      max_bytes > 0 && AreIndexesCached(version, tables.front().table.number);
-  auto budget = static_cast<int64_t>(loads ? max_bytes : 0);
-  for (const VersionEdit::NewTable& added : tables) {
-    const TableFile* const file =
-        TableWithNumber(version, added.level, added.table.number);
-    if (file == nullptr) continue;
-    // With its data blocks, an open table would count as read (IsMuchCached).
-    const bool has_index =
-        file->filler() != nullptr && file->filler()->only_index();
-    if (budget <= 0 && !has_index) continue;
-    const absl::StatusOr<TablePin> pin = file->Pin(kReadsOfJob);
-    if (!pin.ok() || !CacheIndex(*pin->get(), budget).ok()) return;
-  }
 }
 
 void MoveHotBlocks(const Version& before, const VersionEdit& edit,

@@ -15,7 +15,6 @@
 
 #include <functional>
 #include <initializer_list>
-#include <span>
 
 #include "db/version/version.h"
 #include "db/version/version_edit.h"
@@ -28,18 +27,6 @@ namespace lissom {
 bool IsMuchCached(std::initializer_list<Version::Tables> lists);
 // The same for all tables of the version.
 bool IsMuchCached(const Version& version);
-
-// Should a job cache the indexes and filters that it writes for a column family
-// of this size, even if nothing reads yet? They then use free room only.
-bool WantsIndexesCached(const TableSource& source, uint64_t bytes);
-
-// Saves the first reads of new tables some waits. It opens the tables whose
-// indexes were cached in that way. If reads keep the indexes of the version's
-// other tables in the cache, it also loads up to `max_bytes` of the new indexes
-// and filters. Errors are left to the reads.
-void LoadIndexes(const Version& version,
-                 std::span<const VersionEdit::NewTable> tables,
-                 size_t max_bytes);
 
 // Removes the data blocks of the tables that `edit` has removed from the cache,
 // and reads the successors of the hot ones from the tables that it has added.

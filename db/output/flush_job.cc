@@ -73,8 +73,7 @@ FilterPolicy FilterIn(const Version& version, FilterPolicy policy) {
   return FilterPolicy::Bloom(std::min(bits + kMoreBits, kMaxBits));
 }
 
-OutputOptions OptionsOfFlush(const OutputDeps& deps, const FlushInput& input,
-                             ValuePlace place) {
+OutputOptions OptionsOfFlush(const FlushInput& input, ValuePlace place) {
   OutputOptions options = OutputOptionsFor(input.options, 0);
   // Write one table, however large it is, unless its range deletes do not fit.
   // More tables would only make level 0 longer.
@@ -92,11 +91,6 @@ OutputOptions OptionsOfFlush(const OutputDeps& deps, const FlushInput& input,
   if (input.version != nullptr && !input.options.disable_auto_compactions)
     options.filter_policy = FilterIn(*input.version, options.filter_policy);
   options.fill_cache = input.version != nullptr && IsMuchCached(*input.version);
-  if (input.version != nullptr) {
-    options.fill_indexes = WantsIndexesCached(
-        deps.source,
-        input.version->TableBytes() + input.memtables.front()->memory_bytes());
-  }
   return options;
 }
 
@@ -261,7 +255,7 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   FlushResult result;
   if (is_empty) return result;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
-  OutputOptions options = OptionsOfFlush(deps, input, place);
+  OutputOptions options = OptionsOfFlush(input, place);
   options.packing = PackingOfFlush(deps, input.options, input.version.get());
   if (options.packing.has_value())
     ShowMemtables(input.memtables, *options.packing);

@@ -328,10 +328,8 @@ TableOutput::StartBlobFile() {
     smallest_limit = EndLimit{.user_key = tables_.back().largest.user_key,
                               .inclusive = tables_.back().largest_exclusive};
   }
-  if (options_.fill_cache || options_.fill_indexes) {
-    filler_ =
-        std::make_shared<CacheFiller>(deps_.source.cache, !options_.fill_cache);
-  }
+  if (options_.fill_cache)
+    filler_ = std::make_shared<CacheFiller>(deps_.source.cache);
   builder_ =
       deps_.new_builder({.order = deps_.source.order,
                          .id = id_,

@@ -117,7 +117,6 @@ struct OutputOptions {
   const MergeOperator* merge_operator = nullptr;  // Outlives the output.
   // Put the new blocks into the block cache, too (cache_use.h).
   bool fill_cache = false;
-  bool fill_indexes = false;  // The same only for indexes and filters.
   PrefixExtractor prefix_extractor = PrefixExtractor::None();
   // The tables that the same edit may remove, for repairs. Each new table names
   // all, and has the notes for the limit of its largest end. These may be null.

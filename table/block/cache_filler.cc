@@ -10,10 +10,8 @@
 
 namespace lissom {
 
-CacheFiller::CacheFiller(std::shared_ptr<BlockCache> cache, bool only_index)
-    : cache_(std::move(cache)),
-      cache_key_(cache_->NewFileKey()),
-      only_index_(only_index) {}
+CacheFiller::CacheFiller(std::shared_ptr<BlockCache> cache)
+    : cache_(std::move(cache)), cache_key_(cache_->NewFileKey()) {}
 
 CacheFiller::~CacheFiller() {
   Quietly([this] {

@@ -27,8 +27,7 @@ namespace lissom {
 
 class CacheFiller {
  public:
-  explicit CacheFiller(std::shared_ptr<BlockCache> cache,
-                       bool only_index = false);
+  explicit CacheFiller(std::shared_ptr<BlockCache> cache);
   ~CacheFiller();
   CacheFiller(const CacheFiller&) = delete;
   CacheFiller& operator=(const CacheFiller&) = delete;
@@ -36,8 +35,6 @@ class CacheFiller {
   // The readers of the table must use this key (TableReaderOptions).
   uint64_t cache_key() const { return cache_key_; }
 
-  // True: it caches the index and the filter, but no data blocks.
-  bool only_index() const { return only_index_; }
   // False: AddData does nothing any more.
   bool takes_data() const { return adding_; }
   // `raw` is the block without compression and without its trailer.
@@ -51,8 +48,7 @@ class CacheFiller {
  private:
   const std::shared_ptr<BlockCache> cache_;
   const uint64_t cache_key_;
-  const bool only_index_;
-  bool adding_ = !only_index_;  // Data blocks.
+  bool adding_ = true;  // Data blocks.
   // The cached data blocks. Those from next_ on still wait for their partition.
   std::vector<BlockHandle> data_;
   size_t next_ = 0;

@@ -113,52 +113,6 @@ TEST_F(CachedOutputTest, AFewReadsDoNotCacheWholeTables) {
   EXPECT_EQ(Read(kKeys / 20, 'b'), 0u);
 }
 
-// On a slow disk, many Gets would wait for these few reads after each job.
-TEST_F(CachedOutputTest, ADatabaseThatIsReadFindsNewIndexesInTheCache) {
-  Fill();
-  const auto index_misses = [this] {
-    const uint64_t before = db_->GetMetrics().index_cache_misses;
-    for (int i = 0; i < kKeys; i += 10)
-      EXPECT_TRUE(absl::IsNotFound(db_->Get(Key(i) + "missing").status()));
-    return db_->GetMetrics().index_cache_misses - before;
-  };
-  EXPECT_GT(index_misses(), 0u);
-  PutAndFlush(kKeys, 'b');
-  EXPECT_EQ(index_misses(), 0u) << "after a flush";
-  Compact();
-  EXPECT_EQ(index_misses(), 0u) << "after a compaction";
-}
-
-TEST_F(CachedOutputTest, TheFirstReadsAfterALargeLoadFindIndexesInTheCache) {
-  const auto load_and_get = [&] {
-    db_ = nullptr;
-    db_ = OpenDb(options_);
-    for (int i = 0; i < 2'000; ++i) {
-      EXPECT_OK(db_->Put({}, Key(i), std::string(10'000, 'v')));
-    }
-    EXPECT_OK(db_->Flush());
-    const Metrics before = db_->GetMetrics();
-    EXPECT_EQ(before.index_cache_misses, 0u) << "the flush has read them";
-    for (int i = 0; i < 2'000; i += 100) EXPECT_OK(db_->Get(Key(i)));
-    const Metrics after = db_->GetMetrics();
-    return after.index_cache_misses + after.table_opens - before.table_opens;
-  };
-  EXPECT_EQ(load_and_get(), 0u);
-
-  // They must not evict the blocks of a database that is being read.
-  options_.block_cache_size.reset();
-  options_.resources = *ResourceManager::Create(size_t{256} << 20);
-  ASSERT_OK(options_.resources->SetBlockCacheCapacity(size_t{2} << 20));
-  Options other = options_;
-  other.file_system = std::make_shared<MemoryFileSystem>();
-  std::swap(other, options_);
-  Fill();
-  Read(kKeys, 'a');
-  const std::unique_ptr<DB> busy = std::move(db_);
-  options_ = other;
-  EXPECT_GT(load_and_get(), 0u);
-}
-
 TEST_F(CachedOutputTest, HotBlocksNeedNoRoomForASecondCopy) {
   Fill();
   for (const int hot : {kKeys / 20, kKeys / 2}) {
