@@ -100,7 +100,7 @@ absl::StatusOr<TablePin> BlobFile::Pin(const TableReadOptions& options) const {
   LISSOM_ASSIGN_OR_RETURN(std::unique_ptr<RandomAccessFile> file,
                           OpenFile({.kind = IoContext::Kind::kTable,
                                     .deadline = options.io.deadline}));
-  LISSOM_RETURN_IF_ERROR(CheckBlobIdentity(
+  LISSOM_RETURN_IF_ERROR(CheckBlobFileForReads(
       {.file = *file, .path = path_, .info = info_, .io = options.io}));
   const auto open = MakeRef<const OpenTable>(std::move(slot), std::move(file));
   source_->open_tables->Show(place_, open);

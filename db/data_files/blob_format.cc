@@ -70,19 +70,24 @@ absl::StatusOr<BlobFileInfo> ReadBlobHeader(const BlobSource& source,
   return BlobFileInfo{.size = size, .id = id};
 }
 
-absl::Status CheckBlobHeader(const BlobSource& source, std::string& header) {
-  LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo found,
-                          ReadBlobHeader(source, header));
-  if (found.id != source.info.id) {
+absl::Status CheckBlobInfo(const BlobSource& source, const FileId& id,
+                           uint64_t size) {
+  if (id != source.info.id) {
     return CorruptionError(
         source.path, 0,
         "file is a different blob file than expected: wrong id");
   }
-  if (found.size == source.info.size) return absl::OkStatus();
-  return CorruptionError(source.path, std::min(found.size, source.info.size),
-                         found.size < source.info.size
+  if (size == source.info.size) return absl::OkStatus();
+  return CorruptionError(source.path, std::min(size, source.info.size),
+                         size < source.info.size
                              ? "file is truncated"
                              : "bytes after the last record");
+}
+
+absl::Status CheckBlobHeader(const BlobSource& source, std::string& header) {
+  LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo found,
+                          ReadBlobHeader(source, header));
+  return CheckBlobInfo(source, found.id, found.size);
 }
 
 // Visits the records that are completely in `window`, which begins with one at
@@ -169,6 +174,15 @@ absl::StatusOr<BlobFileInfo> ReadBlobFileInfo(const RandomAccessFile& file,
 absl::Status CheckBlobIdentity(const BlobSource& source) {
   std::string header;
   return CheckBlobHeader(source, header);
+}
+
+absl::Status CheckBlobFileForReads(const BlobSource& source) {
+  std::string header;
+  const absl::StatusOr<BlobFileInfo> found = ReadBlobHeader(source, header);
+  if (found.ok()) return CheckBlobInfo(source, found->id, found->size);
+  if (absl::IsUnimplemented(found.status())) return found.status();
+  LISSOM_ASSIGN_OR_RETURN(const uint64_t size, source.file.Size());
+  return CheckBlobInfo(source, source.info.id, size);
 }
 
 absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,

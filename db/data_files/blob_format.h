@@ -64,6 +64,9 @@ absl::StatusOr<BlobFileInfo> ReadBlobFileInfo(const RandomAccessFile& file,
 // Checks that the file has the id and the size of `info`. Reads only the
 // header.
 absl::Status CheckBlobIdentity(const BlobSource& source);
+// Like CheckBlobIdentity, but it accepts a header that is corrupt or cannot be
+// read, because the checksum of each value also proves the file's id.
+absl::Status CheckBlobFileForReads(const BlobSource& source);
 
 // `record` is what was read at the place of the reference. Returns its stored
 // bytes. Compares the checksum only with `verify`.

@@ -143,6 +143,20 @@ TEST_P(AutomaticBlobRepairTest, RepairLosesOnlyTheCorruptValue) {
   }
 }
 
+TEST_P(AutomaticBlobRepairTest, ACorruptHeaderFailsVerificationButNoRead) {
+  const std::string blob = FlushValues();
+  Must(db_->Close());
+  for (uint64_t byte = 0; byte < (GetParam() ? 56 : 40); ++byte) {
+    SCOPED_TRACE(byte);
+    const uint64_t bit = 8 * byte + byte % 8;
+    Must(disk_->FlipBit(blob, bit));
+    const std::unique_ptr<DB> db = Must(DB::Open(options_, "/db"));
+    EXPECT_TRUE(ContentOf(*db) == content_);
+    EXPECT_TRUE(absl::IsDataLoss(db->VerifyChecksums()));
+    Must(disk_->FlipBit(blob, bit));
+  }
+}
+
 TEST_P(AutomaticBlobRepairTest, RepairLosesNothingToACorruptHeader) {
   const std::string blob = FlushValues();
   Must(db_->Close());

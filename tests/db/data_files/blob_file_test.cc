@@ -47,7 +47,7 @@ class BlobFileTest : public blob_disk::BlobDiskTest {
   const BlobFile file_{source_, blobs_.info};
 };
 
-TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValueOrTheWholeHeader) {
+TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValue) {
   ASSERT_TRUE(blobs_.references[0].is_compressed());
   for (size_t at = 0; at < blobs_.info.size; ++at) {
     SCOPED_TRACE(at);
@@ -56,8 +56,7 @@ TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValueOrTheWholeHeader) {
     for (size_t i = 0; i < values_.size(); ++i) {
       const BlobReference& its = blobs_.references[i];
       const bool is_hit =
-          at < kBlobHeaderBytes ||
-          (at >= its.offset && at < its.offset + its.record_bytes());
+          at >= its.offset && at < its.offset + its.record_bytes();
       const BlobRead read = Load(file, its);
       ASSERT_EQ(absl::IsDataLoss(read.status), is_hit) << Text(read);
       EXPECT_EQ(IsCached(file, its), !is_hit);
@@ -68,6 +67,11 @@ TEST_F(BlobFileTest, AChangedByteFailsOnlyItsOwnValueOrTheWholeHeader) {
         absl::IsDataLoss(file.Verify({}, [] { return absl::OkStatus(); })));
     ASSERT_OK(disk_->FlipBit(blobs_.path, 8 * at));
   }
+}
+
+TEST_F(BlobFileTest, ValuesAreReadAlthoughTheHeaderCannotBeRead) {
+  faulty_->Arm({.op = FileOp::kRead});
+  EXPECT_EQ(Text(Load(file_, second_)), values_[1]);
 }
 
 TEST_F(BlobFileTest, AWrongReferenceIsDataLossEvenWithoutChecksums) {
