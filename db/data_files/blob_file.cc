@@ -1,5 +1,6 @@
 #include "db/data_files/blob_file.h"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <utility>
@@ -12,6 +13,49 @@
 #include "util/threads/epoch.h"
 
 namespace lissom {
+namespace {
+
+// ReadBatch, but each run of small neighbours becomes one request.
+void ReadWithNeighbours(const RandomAccessFile& file,
+                        std::span<ReadRequest> requests, const IoContext& io) {
+  std::array<ReadRequest, BlobFile::kMaxBatch> runs;
+  std::array<std::unique_ptr<char[]>, BlobFile::kMaxBatch> buffers;
+  std::array<size_t, BlobFile::kMaxBatch> run_of{};
+  size_t count = 0;
+  for (size_t i = 0; i < requests.size(); ++i) {
+    const ReadRequest& next = requests[i];
+    if (i > 0 && next.offset == runs[count - 1].offset + runs[count - 1].size &&
+        std::max(requests[i - 1].size, next.size) <=
+            BlobWindows::kMaxCopiedBytes) {
+      runs[count - 1].size += next.size;
+      runs[count - 1].scratch = nullptr;
+    } else {
+      runs[count++] = next;
+    }
+    run_of[i] = count - 1;
+  }
+  for (size_t n = 0; n < count; ++n) {
+    if (runs[n].scratch != nullptr) continue;
+    buffers[n] = std::make_unique_for_overwrite<char[]>(runs[n].size);
+    runs[n].scratch = buffers[n].get();
+  }
+  file.ReadBatch(std::span(runs).first(count), io);
+  for (size_t i = 0; i < requests.size(); ++i) {
+    ReadRequest& request = requests[i];
+    const ReadRequest& run = runs[run_of[i]];
+    if (buffers[run_of[i]] == nullptr) {
+      request = run;
+    } else if (run.status.ok() && run.result.size() == run.size) {
+      run.result.copy(request.scratch, request.size,
+                      request.offset - run.offset);
+      request.result = {request.scratch, request.size};
+    } else {  // A bad sector must fail only the values that it has.
+      file.RandomAccessFile::ReadBatch({&request, 1}, io);
+    }
+  }
+}
+
+}  // namespace
 
 Ref<BlobValue> BlobValue::Allocate(uint32_t size, BlockMemory& memory) {
   const size_t bytes = sizeof(BlobValue) + size + kBlobFramingBytes;
@@ -149,7 +193,8 @@ absl::Status BlobFile::Finish(const RandomAccessFile& file,
   read.value = std::move(loading.value);
   // Only verified values enter the cache: later readers do not verify again.
   const BlockKey key = {.file = cache_key_, .offset = request.offset};
-  if (options.fill_cache && options.verify_checksums && !read.bypasses_cache &&
+  if (options.fill_cache && options.verify_checksums &&
+      (!read.is_first_scan || source_->cache->has_evicted()) &&
       source_->cache->Admits(key)) {
     source_->cache->Insert(key, read.value);
   }
@@ -181,12 +226,20 @@ void BlobFile::LoadUpTo(std::span<BlobRead* const> reads,
   }
   if (count == 0) return;
   const RandomAccessFile& file = *pin->blob_file();
-  if (count == 1) {
+  BlobWindows* const windows = loadings[0].read->windows;
+  ReadRequest& first = requests[0];
+  if (count > 1) {
+    ReadWithNeighbours(file, std::span(requests).first(count), options.io);
+  } else if (const char* const bytes =
+                 windows == nullptr
+                     ? nullptr
+                     : windows->Read({file, info_, source_->cache, options.io},
+                                     first.offset, first.size)) {
+    first.result = {bytes, first.size};
+  } else {
     // A batch would take a value that was requested ahead as a sign that the
     // file needs no such requests. The default of ReadBatch only calls Read.
-    file.RandomAccessFile::ReadBatch(std::span(requests).first(1), options.io);
-  } else {
-    file.ReadBatch(std::span(requests).first(count), options.io);
+    file.RandomAccessFile::ReadBatch({&first, 1}, options.io);
   }
   for (size_t i = 0; i < count; ++i) {
     loadings[i].read->status = Finish(file, requests[i], options, loadings[i]);

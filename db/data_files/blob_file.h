@@ -24,6 +24,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "db/data_files/blob_windows.h"
 #include "db/data_files/open_tables.h"
 #include "db/data_files/table_file.h"
 #include "table/format/blob_reference.h"
@@ -60,9 +61,11 @@ struct BlobRead {
   Ref<const BlobValue> value = nullptr;  // Set if `status` is OK.
   absl::Status status = {};
   bool from_file = false;  // False: it came from the cache, or not at all.
-  // For the steps of a scan. It is cleared unless the file is automatic: if
-  // such values are scanned often, they return to their tables instead.
-  bool bypasses_cache = false;
+  // Not null: this is the only read of its call, and belongs to an iterator.
+  BlobWindows* windows = nullptr;
+  // The value enters the cache only if that has been full. Such a cache decides
+  // by itself, and otherwise it would keep all that is read only once.
+  bool is_first_scan = false;
 };
 
 class BlobFile {
@@ -83,7 +86,8 @@ class BlobFile {
   // needs the value longer.
   const BlobValue* Find(const BlobReference& reference) const;
   // Reads up to kMaxBatch values from the file, without a look at the cache,
-  // and puts them there if the options say so.
+  // and puts them there if the options say so. Small values that follow each
+  // other, both in `reads` and in the file, are read with one call.
   void Load(std::span<BlobRead* const> reads,
             const TableReadOptions& options) const;
   // Asks the file system to begin reading these bytes. Does nothing if the file

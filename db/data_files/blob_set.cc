@@ -93,8 +93,6 @@ const BlobFile* BlobSet::TryCache(BlobRead& read) const {
   const absl::StatusOr<const BlobFile*> file = FileOf(read.reference);
   read.status = file.status();
   read.from_file = false;
-  read.bypasses_cache &= file.ok() && (*file)->info().is_automatic();
-  if (read.bypasses_cache) return *file;
   const EpochGuard guard;
   read.value =
       Ref<const BlobValue>(file.ok() ? (*file)->Find(read.reference) : nullptr);

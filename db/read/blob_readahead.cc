@@ -72,6 +72,7 @@ uint32_t BlobReadahead::Request(const Scan& scan, const Source& source,
       at = block.count();
       break;
     }
+    if (!scan.windows.NoteRequest(reference)) continue;
     const Range record = {.file = reference.file,
                           .begin = reference.offset,
                           .end = reference.offset + reference.record_bytes()};

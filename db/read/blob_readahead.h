@@ -1,5 +1,6 @@
 // BlobReadahead asks the blob files for the values that a scan comes to next,
-// so that the disk reads them together.
+// so that the disk reads them together. It is for short scans and for
+// files in no order: BlobWindows takes over in the sorted files of a long scan.
 //
 // It takes the references from the current block of the table that leads the
 // merge. So it reads no block itself, but it also requests values that newer
@@ -32,6 +33,7 @@ class BlobReadahead {
     const BlobSet& files;
     const KeyOrder& order;
     const TableReadOptions& options;  // Nothing beyond its bounds is requested.
+    BlobWindows& windows;             // What it has requested is left out.
     bool forward = true;
   };
 

@@ -80,10 +80,16 @@ bool ShownBlob::IsSample() const {
 
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
                              bool forward) {
-  BlobRead read = {.reference = reference_, .bypasses_cache = is_slow_step()};
+  BlobRead read = {.reference = reference_,
+                   .windows = &windows_,
+                   .is_first_scan = is_slow_step() && !has_hit_};
   reader.Read(std::span(&read, 1));
-  if (!read.status.ok()) return std::move(read.status);
+  if (!read.status.ok()) {
+    windows_ = {};  // The next attempt reads the file again.
+    return std::move(read.status);
+  }
   value_ = std::move(read.value);
+  has_hit_ |= !read.from_file;
   if (!read.from_file) return absl::OkStatus();
   if (!scanning_ || forward_ != forward) {
     scanning_ = true;
@@ -97,6 +103,7 @@ absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
     ahead_->Advance({.files = reader.files_,
                      .order = reader.order_,
                      .options = reader.options_,
+                     .windows = windows_,
                      .forward = forward},
                     *cursor);
   }

@@ -82,7 +82,10 @@ class ShownBlob {
   // Will the next Load be a sample for ChargeBlobStep?
   bool IsSample() const;
   // Call this at a seek, after which the iterator may read only one value.
-  void EndScan() { scanning_ = false; }
+  void EndScan() {
+    scanning_ = has_hit_ = false;
+    windows_.EndScan();
+  }
   // Empty until it is loaded.
   std::string_view value() const {
     return value_ ? value_->value() : std::string_view();
@@ -96,6 +99,10 @@ class ShownBlob {
   Ref<const BlobValue> value_ = nullptr;
   bool scanning_ = false;  // A value came from a file since EndScan.
   bool forward_ = true;    // The direction at that value.
+  // A value came from the cache since EndScan. A scan of small values caches
+  // only its first one, so this shows that they are read a second time.
+  bool has_hit_ = false;
+  BlobWindows windows_;
   std::unique_ptr<BlobReadahead> ahead_;  // Null until a scan needs it.
 };
 

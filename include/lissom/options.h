@@ -466,10 +466,10 @@ struct ColumnFamilyOptions {
   // 1,000 bytes or more that do not compress, unless scans or CompactRange make
   // tables the better place.
   //
-  // A scan reads each value from its blob file separately. Unless
-  // allow_unprepared_value is set, it asks the kernel to read ahead up to 32
-  // values or 1 MiB for each table. readahead_size applies only to tables, not
-  // to blob files.
+  // Unless allow_unprepared_value is set, a scan asks the kernel for the next
+  // 32 values or 1 MiB of each table. After 128 values it also reads ahead by
+  // up to 512 KiB in each blob file whose values are sorted, even beyond its
+  // bounds. readahead_size applies only to tables, not to blob files.
   size_t min_blob_size = kAutoBlobSize;
   // The default of min_blob_size, whose text is "auto".
   static constexpr size_t kAutoBlobSize = SIZE_MAX;
