@@ -1,10 +1,14 @@
 #include "db/read/range_size.h"
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "db/history/visibility.h"
 #include "db/read/view_range_deletes.h"
 #include "db/read/view_sources.h"
 #include "util/status_macros.h"
@@ -38,32 +42,47 @@ absl::StatusOr<bool> IsRemoved(const ViewRangeDeletes& range_deletes,
   }
 }
 
-// Estimates how many bytes of `table` and of its blobs are in the range.
+// Estimates how many bytes of the table's own file are in the range.
 absl::StatusOr<uint64_t> SizeIn(const KeyOrder& order, const TableFile& table,
                                 const KeyRange& range,
                                 const TableReadOptions& options) {
   const TableMetadata& meta = table.meta();
-  const bool whole_front =
-      order.CompareUser(range.begin, meta.smallest.user_key) <= 0;
-  const bool whole_back = meta.EndsBefore(order, range.end);
-  if (whole_front && whole_back) return meta.size + meta.blob_bytes;
   LISSOM_ASSIGN_OR_RETURN(const TablePin reader, table.Pin(options));
   uint64_t begin = 0;
   uint64_t end = meta.size;
-  if (!whole_front) {
+  if (order.CompareUser(range.begin, meta.smallest.user_key) > 0) {
     LISSOM_ASSIGN_OR_RETURN(
         begin,
         reader->ApproximateOffset({range.begin, kBeforeAllVersions}, options));
   }
-  if (!whole_back) {
+  if (!meta.EndsBefore(order, range.end)) {
     LISSOM_ASSIGN_OR_RETURN(end, reader->ApproximateOffset(
                                      {range.end, kBeforeAllVersions}, options));
   }
-  const uint64_t bytes = std::max(begin, end) - begin;
-  const double share =
-      static_cast<double>(bytes) / static_cast<double>(meta.size);
-  return bytes +
-         static_cast<uint64_t>(share * static_cast<double>(meta.blob_bytes));
+  return std::max(begin, end) - begin;
+}
+
+// Adds up the sizes of the values in blob files to which the table refers in
+// the range. The index cannot tell, because all references are equally small.
+absl::StatusOr<uint64_t> BlobBytesInRange(const KeyOrder& order,
+                                          const TableFile& table,
+                                          const KeyRange& range,
+                                          TableReadOptions options) {
+  const std::string end(range.end);
+  options.auto_readahead = true;
+  options.upper_bound = &end;
+  LISSOM_ASSIGN_OR_RETURN(const TablePin reader, table.Pin(options));
+  const std::unique_ptr<InternalIterator> it = reader->NewIterator(options);
+  uint64_t bytes = 0;
+  for (it->Seek({range.begin, kBeforeAllVersions});
+       it->Valid() && order.CompareUser(it->key().user_key, end) < 0;
+       it->Next()) {
+    BlobReference reference;
+    if (IsApart(it->key().kind()) && reference.Decode(it->value()))
+      bytes += reference.record_bytes();
+  }
+  LISSOM_RETURN_IF_ERROR(it->status());
+  return bytes;
 }
 
 }  // namespace
@@ -84,6 +103,8 @@ absl::StatusOr<uint64_t> RangeSize(const View& view, SequenceNumber sequence,
     range_deletes.emplace(order, SourcesOf(view, {}), sequence, options);
   const KeySpan span = {range.begin, range.end, /*end_exclusive=*/true};
   uint64_t sum = 0;
+  // The tables that are partly in the range, with the size of that part.
+  std::vector<std::pair<const TableFile*, uint64_t>> with_blobs;
   for (int level = 0; level < Version::kLevels; ++level) {
     for (const auto& table : view.version().Overlapping(level, span)) {
       const TableMetadata& meta = table->meta();
@@ -97,9 +118,30 @@ absl::StatusOr<uint64_t> RangeSize(const View& view, SequenceNumber sequence,
                                 IsRemoved(*range_deletes, range, meta));
         if (is_removed) continue;
       }
+      if (order.CompareUser(range.begin, meta.smallest.user_key) <= 0 &&
+          meta.EndsBefore(order, range.end)) {
+        sum += meta.size + meta.blob_bytes;
+        continue;
+      }
       LISSOM_ASSIGN_OR_RETURN(const uint64_t bytes,
                               SizeIn(order, *table, range, options));
       sum += bytes;
+      if (meta.blob_bytes > 0) with_blobs.emplace_back(table.get(), bytes);
+    }
+  }
+  // A table is not read if any guess about its values changes the sum little.
+  uint64_t tolerance = sum / 4;
+  for (const auto& [table, bytes] : with_blobs) {
+    const TableMetadata& meta = table->meta();
+    if (meta.blob_bytes <= tolerance) {
+      tolerance -= meta.blob_bytes;
+      sum += static_cast<uint64_t>(static_cast<double>(bytes) /
+                                   static_cast<double>(meta.size) *
+                                   static_cast<double>(meta.blob_bytes));
+    } else {
+      LISSOM_ASSIGN_OR_RETURN(const uint64_t values,
+                              BlobBytesInRange(order, *table, range, options));
+      sum += values;
     }
   }
   return sum;

@@ -10,14 +10,11 @@
 
 namespace lissom {
 
-// Returns the bytes that the range uses in tables. A table that is completely
-// in the range counts with its size. If only a part of it is, the index of the
-// table gives an estimate. If newer range deletes that a reader at `sequence`
-// sees remove everything that a table has in the range, it does not count.
+// Implements DB::ApproximateSizes for one range, for a reader at `sequence`.
 // kInvalidArgument: the range ends before it begins.
-// Cost: it reads the indexes of at most two tables per level, and of all tables
-// of level 0 that contain an end of the range. It also opens tables that have
-// range deletes in the range.
+// Cost: it reads the indexes of the tables that contain an end of the range,
+// and perhaps their entries in the range if they refer to blob files. It also
+// opens tables that have range deletes in the range.
 absl::StatusOr<uint64_t> RangeSize(const View& view, SequenceNumber sequence,
                                    const KeyRange& range,
                                    const TableReadOptions& options);

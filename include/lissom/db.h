@@ -608,9 +608,13 @@ class LISSOM_EXPORT DB final {
   absl::Status VerifyChecksums();
 
   // Returns the approximate number of bytes that each range occupies in
-  // SSTables, accurate to about one block. Only indexes are read. Entries in
-  // memtables are not counted. A table is not counted either if range deletes
-  // have removed all of its entries in the range.
+  // SSTables and blob files. The result is accurate to about one block for each
+  // table that contains an end of the range, plus at most 25% if such a table
+  // refers to blob files. Only indexes are read, except that the range's
+  // entries in those tables may be read too. Blob files are never read. Entries
+  // in memtables are not counted. A table is not counted either if range
+  // deletes have removed all of its entries in the range.
+  //
   // kInvalidArgument: a range ends before it begins. The message names the
   // first such range.
   absl::StatusOr<std::vector<uint64_t>> ApproximateSizes(
