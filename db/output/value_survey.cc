@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "table/block/block_dictionary.h"
+#include "util/excess.h"
 #include "util/memory/compression.h"
 #include "util/memory/memory_limit.h"
 
@@ -22,13 +23,16 @@ struct LargeValues {
   uint64_t count = 0;
   uint64_t bytes = 0;
   uint64_t logged_bytes = 0;  // Of those that FlushInput::wal has.
-  std::string sample;         // Pieces from evenly spread places.
+  std::string
+      sample;  // Pieces from evenly spread places, each with its neighbours.
 };
 
 LargeValues SurveyValues(const KeyOrder& order, const Memtable& memtable,
-                         const LoggedValues* wal) {
+                         const LoggedValues* wal, size_t block_size) {
   constexpr uint64_t kPieces = 64;
   constexpr size_t kMaxPieceBytes = 8 << 10;
+  const size_t run_bytes = std::min(block_size, 4 * kMaxPieceBytes);
+  size_t room = 0;  // For further neighbours of the last piece.
   const uint64_t stride =
       std::max<uint64_t>(memtable.memory_bytes() / kPieces, 1);
   LargeValues values;
@@ -42,12 +46,17 @@ LargeValues SurveyValues(const KeyOrder& order, const Memtable& memtable,
         (before.has_value() && order.CompareUser(*before, key.user_key) == 0)) {
       continue;
     }
+    // A table also gains from what the values of one block have in common.
+    const bool is_neighbour = room > 0 && value.size() <= run_bytes;
+    room = is_neighbour ? Excess(room, value.size()) : 0;
+    if (is_neighbour) values.sample += value;
     for (uint64_t at = (stride - values.bytes % stride) % stride;
-         at < value.size(); at += stride) {
+         !is_neighbour && at < value.size(); at += stride) {
       const size_t size =
           std::min<uint64_t>({value.size(), kMaxPieceBytes, stride});
       // Pieces that overlap would look compressible.
       values.sample += value.substr(at / size * size, size);
+      room = Excess(run_bytes, value.size());
     }
     ++values.count;
     values.bytes += value.size();
@@ -111,8 +120,8 @@ ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
                        memtable.entries() * kMinAverageOfSeparated)) {
     return ValuePlace::kTable;
   }
-  const LargeValues values =
-      SurveyValues(deps.source.order, memtable, input.wal);
+  const LargeValues values = SurveyValues(deps.source.order, memtable,
+                                          input.wal, input.options.block_size);
   if (values.bytes < std::max(kMinSeparatedBytes, bytes / 2) ||
       Compresses(values.sample, input.options)) {
     return ValuePlace::kTable;
