@@ -138,20 +138,19 @@ void DataBlockWriter::PrepareForPacked(std::string_view stored) {
 
 // Compresses some pieces of the value to find out. Most large values are
 // compressed already, and compressing all of one takes as much memory again.
-bool DataBlockWriter::SeemsWorthCompressing(std::string_view value) {
+bool DataBlockWriter::SeemsWorthCompressing(std::string_view value, int level,
+                                            size_t sample_bytes,
+                                            LeastSaving saving) {
   if (value.size() < kLargeEntryBytes) return true;
   constexpr size_t kPieces = 8;
-  constexpr size_t kPieceBytes = kLargeEntryBytes / kPieces;
   size_t shrunk = 0;
   for (size_t i = 0; i < kPieces; ++i) {
     const std::string_view piece =
-        value.substr(value.size() / kPieces * i, kPieceBytes);
-    if (!Compress(options_.compression.level(), piece, &compressed_)) {
-      return false;
-    }
+        value.substr(value.size() / kPieces * i, sample_bytes / kPieces);
+    if (!Compress(level, piece, &compressed_)) return false;
     shrunk += compressed_.size();
   }
-  return IsWorthStoring(kLargeEntryBytes, shrunk, compressor_.least_saving());
+  return IsWorthStoring(sample_bytes, shrunk, saving);
 }
 
 absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
@@ -162,9 +161,22 @@ absl::StatusOr<BlockHandle> DataBlockWriter::WriteSingleEntry(
   std::array<std::string_view, 4> pieces = {front_, key.user_key, value};
   PageBuffer shrunk;
   Codec codec = Codec::kNone;
-  if (options_.compression.enabled() && SeemsWorthCompressing(value) &&
-      Compress(options_.compression.level(), std::span(pieces).first(3),
-               MaxShrunkSize(raw_size, compressor_.least_saving()), &shrunk) &&
+  int level = options_.compression.level();
+  const bool is_auto = options_.compression.packs_values();
+  const LeastSaving saving = compressor_.least_saving();
+  bool tries = options_.compression.enabled() &&
+               SeemsWorthCompressing(value, level, kLargeEntryBytes,
+                                     is_auto ? LeastSaving::kThird : saving);
+  if (!tries && is_auto) {
+    // The second sample is smaller, unless space is short.
+    level = kEntropyCodingLevel;
+    tries = SeemsWorthCompressing(
+        value, level,
+        kLargeEntryBytes / (saving == LeastSaving::kThird ? 16 : 1), saving);
+  }
+  if (tries &&
+      Compress(level, std::span(pieces).first(3),
+               MaxShrunkSize(raw_size, saving), &shrunk) &&
       raw_size <= MaxRawSize(shrunk.size())) {
     pieces = {std::string_view(shrunk.data(), shrunk.size())};
     codec = Codec::kZstd;

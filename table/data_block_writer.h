@@ -81,7 +81,8 @@ class DataBlockWriter {
   // Appends a block to the file and adds it to the open partition.
   absl::Status PlaceBlock(const Block& block);
   void PrepareForPacked(std::string_view stored);
-  bool SeemsWorthCompressing(std::string_view value);
+  bool SeemsWorthCompressing(std::string_view value, int level,
+                             size_t sample_bytes, LeastSaving saving);
 
   const TableBuilderOptions& options_;
   const std::string& path_;

@@ -10,7 +10,8 @@
 //   still stored in frames if that takes 25% less space, or if the bytes that
 //   do not repeat are random, as in digests.
 // - Data that frames do not shrink at all.
-// - Entries larger than 16 KiB, and values in blob files.
+// - Entries larger than 16 KiB, and values in blob files. If such an entry does
+//   not shrink enough, as with numbers in text, Zstd(1) is tried too.
 // - Tables with less than 512 KiB of entries, and all tables if
 //   target_file_size_base is below 1 MiB, because an open table needs 22 KiB of
 //   the block cache for its dictionary. A table with less than 512 KiB still

@@ -79,6 +79,11 @@ constexpr bool MayStore(size_t raw, size_t shrunk, LeastSaving saving) {
   return IsWorthStoring(raw, shrunk, saving) && raw <= MaxRawSize(shrunk);
 }
 
+// zstd's negative levels only remove repetitions. This level also shrinks data
+// with few distinct bytes, such as numbers in text. Automatic compression tries
+// it second, on what is too large for frames, which have such codes themselves.
+inline constexpr int kEntropyCodingLevel = 1;
+
 }  // namespace lissom
 
 #endif  // LISSOM_TABLE_BLOCK_BLOCK_DICTIONARY_H_

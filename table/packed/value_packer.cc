@@ -115,8 +115,12 @@ ValuePacker::Content ValuePacker::Take(std::string_view draft) {
 CompressedValue ValuePacker::Compress(std::string_view value) {
   CompressedValue result = {.size = value.size(), .bytes = value};
   if (value.size() > kMaxFrameBytes) {
-    if (lissom::Compress(zstd_level_, value, &compressed_))
+    for (const int level : {zstd_level_, kEntropyCodingLevel}) {
+      if (!lissom::Compress(level, value, &compressed_)) return {};
       result.bytes = compressed_;
+      if (IsWorthStoring(value.size(), compressed_.size(), LeastSaving::kThird))
+        break;
+    }
   } else if (chooser_.dictionary() != nullptr) {
     result.dictionary = chooser_.dictionary();
     result.bytes = chooser_.encoder().Encode(value);
