@@ -94,8 +94,8 @@ void AddVersionMetrics(const Version& version,
     metrics->table_bytes += bytes + summary.compacted_bytes;
     LevelMetrics& level = metrics->levels[static_cast<size_t>(n)];
     level.tables += tables;
-    level.bytes += bytes;
-    level.raw_bytes += summary.raw_bytes;
+    level.bytes += bytes + summary.blob_bytes;
+    level.raw_bytes += summary.raw_bytes + summary.blob_bytes;
     // 1 stands for the target of the last level of an empty database.
     const uint64_t target = targets.bytes[static_cast<size_t>(n)];
     if (target > 1) level.target_bytes += target;
@@ -105,7 +105,7 @@ void AddVersionMetrics(const Version& version,
       score = static_cast<double>(tables) /
               static_cast<double>(options.level0_file_num_compaction_trigger);
     } else if (target > 1 && n + 1 < Version::kLevels) {
-      score = static_cast<double>(bytes) / static_cast<double>(target);
+      score = static_cast<double>(summary.weight) / static_cast<double>(target);
     }
     level.score = std::max(level.score, score);
   }

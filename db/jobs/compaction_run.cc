@@ -408,7 +408,8 @@ class CompactionManager::Run {
         event_.outputs.push_back(added.table.number);
     });
     const OutputCounts& counts = result.counts;
-    event_.written_bytes += counts.bytes_written;
+    event_.read_bytes += counts.blob_bytes_read;
+    event_.written_bytes += counts.bytes_written + counts.blob_bytes_written;
     event_.entries_in += counts.entries_in;
     event_.entries_out += counts.entries_out;
     event_.time += time;
@@ -422,8 +423,6 @@ class CompactionManager::Run {
                   step.inputs.size());
       return;
     }
-    metrics.Add(Counter::kBlobBytesWritten, counts.blob_bytes_written);
-    metrics.Add(Counter::kBlobBytesRead, counts.blob_bytes_read);
     metrics.Add(Counter::kEntriesExpired, counts.expired);
     metrics.Add(Counter::kEntriesFiltered, counts.filter_removed);
     metrics.Add(Counter::kValuesChangedByFilter, counts.filter_changed);
@@ -435,7 +434,9 @@ class CompactionManager::Run {
          .entries_in = counts.entries_in,
          .entries_out = counts.entries_out,
          .entries_dropped = counts.entries_in - counts.entries_out,
-         .time = time});
+         .time = time,
+         .blob_bytes_read = counts.blob_bytes_read,
+         .blob_bytes_written = counts.blob_bytes_written});
     if (counts.not_filtered > 0) {
       LogQuietly(*deps_.options.info_log, LogLevel::kInfo, "job ", event_.job,
                  " did not apply the compaction filter to ",

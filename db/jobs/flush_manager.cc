@@ -174,15 +174,13 @@ absl::Status FlushManager::WriteTables(std::vector<Group>& groups) {
 
 void FlushManager::DropFlushed(const Group& group, const VersionEdit& edit) {
   const SequenceNumber last_sequence = group.next_log.after;
-  for (const VersionEdit::NewTable& added : edit.added) {
-    deps_.metrics.Add(Counter::kBlobBytesWritten, added.table.own_blob_bytes());
-  }
   deps_.writes.ReleaseLogsBelow(*edit.min_log_number);
   MutexLock lock(deps_.mu);
   queue_.NoteFlushed(last_sequence);
   for (const Flushing& flushed : group.memtables) {
     Keyspace& keyspace = flushed.family->keyspace();
-    deps_.metrics.AddFlush(flushed.event.written_bytes, flushed.event.time);
+    deps_.metrics.AddFlush(flushed.event.written_bytes - flushed.blob_bytes,
+                           flushed.event.time, flushed.blob_bytes);
     // From here on nothing may make the flush fail. If there is no memory for
     // a View without the memtable, reads use the memtable until the next
     // View. If the family was dropped meanwhile, it has no sealed memtable
@@ -325,7 +323,8 @@ absl::Status FlushManager::FlushToTable(Flushing& flushing) {
   flushing.tables = std::move(flushed.edit);
   for (const VersionEdit::NewTable& added : flushing.tables.added) {
     if (!event.table.has_value()) event.table = added.table.number;
-    event.written_bytes += added.table.size;
+    flushing.blob_bytes += added.table.own_blob_bytes();
+    event.written_bytes += added.table.size + added.table.own_blob_bytes();
     event.entries_written += added.table.entries;
   }
   return absl::OkStatus();

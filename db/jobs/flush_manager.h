@@ -83,6 +83,7 @@ class FlushManager {
     FlushEvent event;  // Its job is 0 until the flush begins.
     absl::Duration start = absl::ZeroDuration();
     VersionEdit tables = {};  // Until they may have been installed.
+    uint64_t blob_bytes = 0;  // Those among event.written_bytes.
   };
   // The memtables of one seal, without those of dropped families. If there are
   // none, its edit only releases logs.

@@ -94,20 +94,26 @@ void MetricsRecorder::AddStall(StallCause cause, absl::Duration time) {
   stalls_[static_cast<size_t>(cause)].Add(Nanos(time));
 }
 
-void MetricsRecorder::AddFlush(uint64_t bytes, absl::Duration time) {
+void MetricsRecorder::AddFlush(uint64_t bytes, absl::Duration time,
+                               uint64_t blob_bytes) {
+  Add(Counter::kBlobBytesWritten, blob_bytes);
   Increase(flushes_, 1);
   Increase(flush_bytes_, bytes);
   LevelFigures& level = levels_[0];
   Increase(level.compactions, 1);
-  Increase(level.written_bytes, bytes);
+  Increase(level.written_bytes, bytes + blob_bytes);
   Increase(level.micros, Micros(time));
 }
 
 void MetricsRecorder::AddCompaction(const Compaction& compaction) {
   LevelFigures& level = levels_[static_cast<size_t>(compaction.output_level)];
   Increase(level.compactions, 1);
-  Increase(level.read_bytes, compaction.read_bytes);
-  Increase(level.written_bytes, compaction.written_bytes);
+  Increase(level.read_bytes,
+           compaction.read_bytes + compaction.blob_bytes_read);
+  Increase(level.written_bytes,
+           compaction.written_bytes + compaction.blob_bytes_written);
+  Add(Counter::kBlobBytesRead, compaction.blob_bytes_read);
+  Add(Counter::kBlobBytesWritten, compaction.blob_bytes_written);
   Increase(level.micros, Micros(compaction.time));
   Increase(compactions_, 1);
   Increase(read_bytes_, compaction.read_bytes);

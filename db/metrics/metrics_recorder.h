@@ -152,7 +152,7 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
 
   // Records a flush whose table was installed. `time` is for the metrics of
   // level 0; a LatencyTimer measures the latency, as for all operations.
-  void AddFlush(uint64_t bytes, absl::Duration time);
+  void AddFlush(uint64_t bytes, absl::Duration time, uint64_t blob_bytes = 0);
   // A compaction that was installed.
   struct Compaction {
     int output_level = 0;
@@ -162,6 +162,8 @@ class alignas(64) MetricsRecorder {  // Every call reads its first cache line.
     uint64_t entries_out = 0;
     uint64_t entries_dropped = 0;
     absl::Duration time = absl::ZeroDuration();
+    uint64_t blob_bytes_read = 0;  // The other bytes are those of tables.
+    uint64_t blob_bytes_written = 0;
   };
   void AddCompaction(const Compaction& compaction);
   // Records that `tables` tables were moved to `level`.

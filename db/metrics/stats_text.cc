@@ -67,6 +67,7 @@ std::string LevelTable(const Metrics& m) {
   LevelMetrics sum;
   for (size_t i = 0; i < m.levels.size(); ++i) {
     const LevelMetrics& level = m.levels[i];
+    sum.bytes += level.bytes;
     sum.get_hits += level.get_hits;
     sum.compactions += level.compactions;
     sum.moves += level.moves;
@@ -83,7 +84,7 @@ std::string LevelTable(const Metrics& m) {
          Fixed(Ratio(level.written_bytes, m.bytes_written)),
          MicrosText(level.micros)});
   }
-  rows.push_back({"sum", Number(m.tables), BytesText(m.table_bytes), "", "",
+  rows.push_back({"sum", Number(m.tables), BytesText(sum.bytes), "", "",
                   Fixed(m.CompressionRatio()), Number(sum.get_hits),
                   Number(sum.compactions), Number(sum.moves),
                   BytesText(sum.read_bytes), BytesText(sum.written_bytes),

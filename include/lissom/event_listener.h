@@ -59,8 +59,10 @@ struct FlushEvent {
   // The file number of the new table, or of the first one if range deletes
   // required several tables. It is unset if no entries were left to write.
   std::optional<uint64_t> table = std::nullopt;
-  uint64_t written_bytes = 0;                  // The size of the new tables.
-  uint64_t entries_written = 0;                // The number of their entries.
+  // The size of the new tables and blob files. A WAL that becomes a blob file
+  // is not written again, and does not count.
+  uint64_t written_bytes = 0;
+  uint64_t entries_written = 0;                // The entries of the tables.
   absl::Duration time = absl::ZeroDuration();  // How long the flush took.
   // The result. A failed flush changes nothing.
   absl::Status status = absl::OkStatus();
@@ -90,10 +92,12 @@ struct CompactionEvent {
   int output_level = 0;               // The level that it writes to.
   bool move = false;                  // The tables are moved, not rewritten.
   std::vector<uint64_t> inputs = {};  // The file numbers of the input tables.
-  uint64_t read_bytes = 0;            // The sum of their sizes.
+  // The sum of their sizes. OnCompactionCompleted also counts the values that
+  // were read from blob files.
+  uint64_t read_bytes = 0;
 
   std::vector<uint64_t> outputs = {};  // The file numbers of the new tables.
-  uint64_t written_bytes = 0;          // The sum of their sizes.
+  uint64_t written_bytes = 0;          // Their size, with new blob files.
   uint64_t entries_in = 0;             // The entries that were read.
   uint64_t entries_out = 0;            // The entries that were written.
   absl::Duration time = absl::ZeroDuration();  // How long it took.

@@ -60,7 +60,8 @@ struct StallMetrics {
 };
 
 // The metrics of one level of the LSM tree. A compaction is counted in the
-// level that it writes to.
+// level that it writes to. All sizes include blob files: a level has the
+// values to which its tables refer, with their stored size.
 struct LevelMetrics {
   // --- Gauges.
   uint64_t tables = 0;     // The number of its SSTables.
@@ -259,7 +260,8 @@ struct Metrics {
   // Gauge: column families with disable_auto_compactions.
   uint64_t paused_families = 0;
 
-  // --- Blob files (min_blob_size). The figures for tables do not include them.
+  // --- Blob files (min_blob_size). Except in `levels`, the figures for tables
+  // do not include them.
   // Written by flushes and compactions. A WAL that becomes a blob file is not
   // written again, and does not count.
   uint64_t blob_bytes_written = 0;
