@@ -42,6 +42,8 @@ std::string MetricsAsJson(const Metrics& metrics, absl::Time at) {
       .Add("block_cache_misses", metrics.block_cache_misses)
       .Add("block_cache_usage", metrics.block_cache_usage)
       .Add("block_cache_capacity", metrics.block_cache_capacity)
+      .Add("blob_bytes_written", metrics.blob_bytes_written)
+      .Add("dead_blob_bytes", metrics.dead_blob_bytes)
       .Add("flush_bytes", metrics.flush_bytes)
       .Add("compaction_read_bytes", metrics.compaction_read_bytes)
       .Add("compaction_written_bytes", metrics.compaction_written_bytes)

@@ -116,7 +116,11 @@ absl::Status Compact(Cli& cli, const CompactFlags& flags) {
     LISSOM_ASSIGN_OR_RETURN(const Metrics its, db->GetMetrics(family));
     // Each value in a blob file is written at most once.
     const uint64_t apart = its.blob_file_bytes - its.dead_blob_bytes;
-    total += static_cast<double>(BytesToWrite(its, flags.rewrite) + apart) *
+    const double share_of_tables =
+        internal::Ratio(its.table_bytes, its.table_bytes + apart);
+    total += (static_cast<double>(BytesToWrite(its, flags.rewrite)) *
+                  share_of_tables +
+              static_cast<double>(apart)) *
              ShareOf(*db, family, bounds, its.table_bytes + apart);
   }
   std::stop_source stop;

@@ -129,7 +129,9 @@ std::string LevelsTable(const Metrics& metrics) {
   }
   table.AddLine();
   table.AddRow({"all", WithCommas(metrics.tables),
-                BytesText(metrics.table_bytes), BytesText(raw_bytes), "", ""});
+                BytesText(metrics.table_bytes + metrics.blob_file_bytes -
+                          metrics.dead_blob_bytes),
+                BytesText(raw_bytes), "", ""});
   return table.ToString();
 }
 

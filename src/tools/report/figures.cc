@@ -17,14 +17,16 @@ struct LevelFigures {
   uint64_t tables = 0;
   uint64_t bytes = 0;
   uint64_t raw_bytes = 0;
+  uint64_t blob_bytes = 0;  // Of the values to which the tables refer.
   uint64_t entries = 0;
   uint64_t tombstones = 0;
   uint64_t oldest = 0;  // Creation time; 0: not known.
 
   void Add(const TableMetadata& table) {
     ++tables;
-    bytes += table.size;
-    raw_bytes += table.raw_key_bytes + table.raw_value_bytes;
+    bytes += table.size + table.blob_bytes;
+    raw_bytes += table.raw_key_bytes + table.raw_value_bytes + table.blob_bytes;
+    blob_bytes += table.blob_bytes;
     entries += table.entries;
     tombstones += table.tombstones;
     if (table.creation_time != 0 &&
@@ -141,7 +143,7 @@ std::string Tiles(const ReportData& data) {
   }
   std::string html = "<div class=\"tiles\">\n";
   html += Tile(
-      BytesText(all.bytes),
+      BytesText(all.bytes - all.blob_bytes),
       all.tables == 1 ? "in 1 table" : "in " + Commas(all.tables) + " tables");
   html += BlobTile(data.manifest);
   if (data.inside.has_value() && data.inside->live.has_value()) {

@@ -56,6 +56,7 @@ MetricsPoint PointOf(const Json& event, int64_t at) {
   MetricsPoint point{.at = at};
   point.bytes_written = NumberOf(event, "bytes_written");
   point.wal_bytes = NumberOf(event, "wal_bytes");
+  point.dead_blob_bytes = NumberOf(event, "dead_blob_bytes");
   point.filter_useful = NumberOf(event, "filter_useful");
   point.filter_false_positives = NumberOf(event, "filter_false_positives");
   point.cache_hits = NumberOf(event, "block_cache_hits");

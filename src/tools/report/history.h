@@ -45,6 +45,7 @@ struct MetricsPoint {
   int64_t at = 0;
   uint64_t bytes_written = 0;
   uint64_t wal_bytes = 0;
+  uint64_t dead_blob_bytes = 0;  // The live ones are in level_bytes.
   uint64_t filter_useful = 0;
   uint64_t filter_false_positives = 0;
   uint64_t cache_hits = 0;

@@ -377,7 +377,8 @@ class Past {
              static_cast<double>(s.after.bytes_written);
     };
     const auto tables = [](const Step& s) -> std::optional<double> {
-      return static_cast<double>(SumOf(s.after.level_bytes));
+      return static_cast<double>(SumOf(s.after.level_bytes) +
+                                 s.after.dead_blob_bytes);
     };
     const auto bytes = [](double value) {
       return BytesText(static_cast<uint64_t>(value));
@@ -396,8 +397,8 @@ class Past {
                  .note = "since each open",
                  .lines = {{"written", "one", amplification}}}) +
            Draw({.title = "Space",
-                 .note = "of tables",
-                 .lines = {{"all tables", "one", tables}},
+                 .note = "of tables and blob files",
+                 .lines = {{"all files", "one", tables}},
                  .text = bytes});
   }
 

@@ -35,7 +35,8 @@ KeyAxis::KeyAxis(std::span<const VersionEdit::NewTable> tables, bool reverse)
     size_t i = IndexOf(table.table.smallest.user_key);
     size_t j = IndexOf(table.table.largest.user_key);
     if (i > j) std::swap(i, j);  // The order may not be the assumed one.
-    const double bytes = static_cast<double>(table.table.size) + 1;
+    const double bytes =
+        static_cast<double>(table.table.size + table.table.blob_bytes) + 1;
     total += bytes;
     if (i == j) {
       of_key[i] += bytes;

@@ -128,7 +128,7 @@ class SizeScale {
  public:
   explicit SizeScale(const std::vector<NewTable>& tables) {
     for (const NewTable& table : tables) {
-      most_ = std::max(most_, table.table.size);
+      most_ = std::max(most_, table.table.size + table.table.blob_bytes);
     }
   }
   int ClassOf(uint64_t bytes) const {
@@ -230,10 +230,11 @@ class Tree {
     if (bar->codec != codec) bar->codec = kCodecs - 1;
     bar->last = &table;
     ++bar->tables;
-    bar->bytes += table.size;
+    bar->bytes += table.size + table.blob_bytes;
     bar->entries += table.entries;
     bar->tombstones += table.tombstones;
-    bar->raw_bytes += table.raw_key_bytes + table.raw_value_bytes;
+    bar->raw_bytes +=
+        table.raw_key_bytes + table.raw_value_bytes + table.blob_bytes;
     bar->smallest_sequence =
         std::min(bar->smallest_sequence, table.smallest_sequence);
     bar->largest_sequence =

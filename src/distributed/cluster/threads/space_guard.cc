@@ -146,7 +146,8 @@ SpaceGuard::Trial SpaceGuard::DescribeTrial(absl::Duration time,
   const Metrics metrics = db_.GetMetrics();
   return {.time = time,
           .wait = wait,
-          .used_bytes = metrics.table_bytes + metrics.wal_file_bytes,
+          .used_bytes = metrics.table_bytes + metrics.blob_file_bytes +
+                        metrics.wal_file_bytes,
           .free_bytes = Measure().free_bytes,
           .max_space_bytes = options.ok() ? options->max_space_bytes : 0};
 }

@@ -168,7 +168,7 @@ void WriteEngineMetrics(const Metrics& engine, PrometheusText& out) {
           engine.table_memory_bytes + engine.table_metadata_bytes);
   out.Begin("lissom_engine_disk_bytes", MetricType::kGauge,
             "Files of the database.");
-  out.Add({{"use", "tables"}}, engine.table_bytes);
+  out.Add({{"use", "tables"}}, engine.table_bytes + engine.blob_file_bytes);
   out.Add({{"use", "obsolete"}}, engine.obsolete_bytes);
   out.Add({{"use", "wal"}}, engine.wal_file_bytes);
   out.Gauge("lissom_engine_live_bytes",

@@ -47,9 +47,9 @@ std::string PersistenceSection(const Invocation& call) {
       "aof_enabled:1\r\naof_rewrite_in_progress:0\r\naof_last_write_status:",
       engine.writes_refused ? "err" : "ok",
       "\r\naof_current_size:", engine.wal_file_bytes, "\r\n",
-      SizeFields(
-          "lissom_used_disk",
-          engine.table_bytes + engine.obsolete_bytes + engine.wal_file_bytes),
+      SizeFields("lissom_used_disk",
+                 engine.table_bytes + engine.blob_file_bytes +
+                     engine.obsolete_bytes + engine.wal_file_bytes),
       SizeFields("lissom_max_disk", call.server.max_disk));
 }
 
