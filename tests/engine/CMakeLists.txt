@@ -84,6 +84,7 @@ lissom_test(resume_case_test DEPS lissom::db lissom::filename TIMEOUT 900 ALONE 
 lissom_test(resume_test DEPS lissom::db lissom::filename TIMEOUT 900 COMPUTES LONG)
 lissom_test(damage_test DEPS lissom::db lissom::filename TIMEOUT 900)
 lissom_test(limits_test DEPS lissom::db TIMEOUT 900 COMPUTES LONG THREADS)
+lissom_test(large_value_sizes_test DEPS lissom::db)
 lissom_test(long_keys_test DEPS lissom::db THREADS)
 lissom_test(longest_keys_test DEPS lissom::db lissom::version)
 lissom_test(sequence_zero_test DEPS lissom::db)
