@@ -133,7 +133,8 @@ TEST_F(BlobFileTest, AFailedReadOfABatchLeavesTheOthersAndIsNotRemembered) {
     BlobRead reads[] = {{.reference = blobs_.references[0]},
                         {.reference = second_},
                         {.reference = blobs_.references[2]}};
-    BlobRead* const batch[] = {&reads[0], &reads[1], &reads[2]};
+    // In this order they are not read as neighbours.
+    BlobRead* const batch[] = {&reads[2], &reads[1], &reads[0]};
     faulty_->Arm({.op = FileOp::kRead, .skip = 1, .effect = effect});
     file_.Load(batch, {});
     EXPECT_EQ(Text(reads[0]), values_[0]);

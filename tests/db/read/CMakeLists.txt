@@ -1,4 +1,5 @@
 lissom_test(blob_reader_test DEPS lissom::db THREADS)
+lissom_test(blob_scan_test DEPS lissom::db)
 lissom_test(db_iterator_errors_test DEPS lissom::read lissom::output ALONE)
 lissom_test(db_iterator_test DEPS lissom::read lissom::output)
 lissom_test(db_iterator_walk_test DEPS lissom::read lissom::output)

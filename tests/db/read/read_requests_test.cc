@@ -39,12 +39,16 @@ class CountedFile final : public ForwardingRandomAccessFile {
   absl::StatusOr<std::string_view> Read(
       uint64_t offset, size_t size, char* scratch,
       const IoContext& context) const override {
-    bool requested = false;
-    for (const Counts::Range& range : counts_.requests) {
-      requested |= range.file == this && range.begin <= offset &&
-                   offset + size <= range.end;
+    uint64_t covered = offset;  // One read may span several requests.
+    for (bool grows = true; grows && covered < offset + size;) {
+      const uint64_t before = covered;
+      for (const Counts::Range& range : counts_.requests) {
+        if (range.file == this && range.begin <= covered)
+          covered = std::max(covered, range.end);
+      }
+      grows = covered > before;
     }
-    if (!requested) ++counts_.waits;
+    if (covered < offset + size) ++counts_.waits;
     return base().Read(offset, size, scratch, context);
   }
   void ReadBatch(std::span<ReadRequest> requests,
@@ -127,7 +131,7 @@ TEST_F(ReadRequests, AMultiGetRequestsTheValuesOfAllOtherFiles) {
   db_->MultiGet({}, keys, values, statuses);
   for (const absl::Status& status : statuses) Ok(status);
   EXPECT_EQ(blobs_.requested_bytes, 4 * kRecord);
-  EXPECT_EQ(blobs_.waits, 2u);  // The batch of the first file.
+  EXPECT_EQ(blobs_.waits, 1u);  // The two neighbours in the first file.
 }
 
 TEST_F(ReadRequests, AScanRequestsEachValueOnceBeforeItReadsIt) {
@@ -135,7 +139,8 @@ TEST_F(ReadRequests, AScanRequestsEachValueOnceBeforeItReadsIt) {
   for (const bool forward : {true, false}) {
     EXPECT_EQ(Walk({}, forward), 3000);
     EXPECT_LT(blobs_.waits, 40u) << forward;  // About one for each block.
-    EXPECT_LE(blobs_.requested_bytes, 3000 * kRecord);
+    // When the scan becomes long, the next values of each file are repeated.
+    EXPECT_LE(blobs_.requested_bytes, (3000 + 3 * 32) * kRecord);
     EXPECT_LT(blobs_.requests.size(), 400u);  // Neighbours are joined.
   }
 }
