@@ -48,8 +48,12 @@ class BlobWindows {
   // Notes that the caller will request this record. False: it need not, because
   // that was done before.
   bool NoteRequest(const BlobReference& reference);
-  // Call this at a seek. The scan that follows may be short.
-  void EndScan() { scan_start_ = reads_; }
+  // Call this at a seek. The scan that follows may be short, so the share of
+  // the cache is returned.
+  void EndScan() {
+    if (share_.bytes() != 0) *this = BlobWindows();
+    scan_start_ = reads_;
+  }
 
  private:
   static constexpr uint64_t kShortScan = 128;  // Values.

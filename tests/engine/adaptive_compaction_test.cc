@@ -476,7 +476,7 @@ TEST_P(PostponingInLimitedSpace, AnIngestionGetsTheSpaceOfPostponedWork) {
   }
 }
 
-TEST(AdaptiveCompaction, CachingNewIndexesRespectsMaxOpenFiles) {
+TEST(AdaptiveCompaction, CachedIndexesRespectMaxOpenFiles) {
   World world(TestSeed());
   world.options().max_open_files = 64;  // 48 of them are for tables.
   world.Reopen();

@@ -83,7 +83,11 @@ uint64_t BytesBehind(const Metrics& metrics) {
   uint64_t bytes = metrics.levels[0].score >= 1 ? metrics.levels[0].bytes : 0;
   for (size_t n = 1; n + 1 < metrics.levels.size(); ++n) {
     const LevelMetrics& level = metrics.levels[n];
-    bytes += level.bytes - std::min(level.bytes, level.target_bytes);
+    if (level.target_bytes == 0) bytes += level.bytes;
+    // The score is used because the target weighs blob files differently.
+    if (level.target_bytes == 0 || level.score <= 1) continue;
+    bytes += static_cast<uint64_t>(static_cast<double>(level.bytes) *
+                                   (1 - 1 / level.score));
   }
   return bytes;
 }
@@ -95,13 +99,12 @@ void AddBacklog(const ReportData& data, const Part& part,
   const uint64_t level0 = metrics.levels[0].tables;
   const auto slow =
       static_cast<uint64_t>(Options().level0_slowdown_writes_trigger);
-  constexpr uint64_t kWorthIt = 4;  // The threshold is 1/4 of the table bytes.
-  if (level0 < slow &&
-      behind < std::max(kSmallBytes, metrics.table_bytes / kWorthIt)) {
-    return;
-  }
+  uint64_t total = 0;
+  for (const LevelMetrics& level : metrics.levels) total += level.bytes;
+  constexpr uint64_t kWorthIt = 4;  // The threshold is 25% of the total.
+  if (level0 < slow && behind < std::max(kSmallBytes, total / kWorthIt)) return;
   std::string text = absl::StrCat(
-      part.where, BytesText(behind), " of ", BytesText(metrics.table_bytes),
+      part.where, BytesText(behind), " of ", BytesText(total),
       " should be in a deeper level by now, and level 0 has ", Commas(level0),
       level0 == 1 ? " table" : " tables", ". Reads have more tables to search");
   if (level0 >= slow) text += ", and writes may be slowed down";

@@ -288,6 +288,7 @@ TEST(Verdict, NamesWhatIsWrongFirst) {
                                        "freed</h2><p>30.0 MiB of 40.0 MiB"));
   data.inside->metrics.levels[0] = {.tables = 25, .bytes = 9u << 20};
   data.inside->metrics.levels[0].score = 6.25;
+  data.inside->metrics.levels.back().bytes = 31u << 20;
   EXPECT_THAT(Verdict(data), HasSubstr("class=\"bad\">\n<h2>Compactions are "
                                        "behind</h2><p>9.0 MiB of 40.0 MiB"));
   data.inside->status = absl::DataLossError("/data/db/7.sst: <bad>");
