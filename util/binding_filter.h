@@ -42,7 +42,7 @@ class OperandAwareFilter : public CompactionFilter {
  public:
   virtual bool FiltersOperands() const = 0;
   // As Filter, but kRemove removes only this operand. A compaction calls it for
-  // each operand, newest first, before it folds them.
+  // each operand that no snapshot reads, newest first, before it folds them.
   virtual Decision FilterOperand(std::string_view key, std::string_view operand,
                                  std::string* new_operand) = 0;
 };

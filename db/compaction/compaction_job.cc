@@ -258,6 +258,7 @@ class FilterGuard final : public OperandAwareFilter {
   }
   Decision FilterOperand(std::string_view key, std::string_view operand,
                          std::string* new_operand) override {
+    if (MayHaveCopy(plan_, entries_.key())) return Decision::kKeep;
     auto& its = static_cast<OperandAwareFilter&>(*filter_);
     const uint64_t before = failed_reads_of_thread;
     return UnlessFailed(before, its.FilterOperand(key, operand, new_operand));
@@ -358,7 +359,8 @@ class Merge {
                       dynamic_cast<ExpiryAwareFilter*>(user_filter.get()),
                   .operand_filter =
                       filters_all && guard.FiltersOperands() ? &guard : nullptr,
-                  .newest_snapshot = filters_all ? 0 : input_.newest_snapshot},
+                  .newest_snapshot = filters_all ? 0 : input_.newest_snapshot,
+                  .operands_after = input_.newest_snapshot},
         .keeps_compressed = copies,
         .early_end = [&] { return EarlyEndOf(state, is_last); },
         // The next step needs an input.

@@ -52,6 +52,8 @@ absl::StatusOr<bool> OperandWriter::AddFiltered(const InternalKeyView& version,
   using Decision = CompactionFilter::Decision;
   std::string bytes;
   const Decision decision = [&] {
+    if (version.sequence() <= input_.rules.operands_after)
+      return Decision::kKeep;
     const ThreadPool::Callback callback;
     OperandAwareFilter& filter = *input_.rules.operand_filter;
     return filter.FilterOperand(version.user_key, operand, &bytes);

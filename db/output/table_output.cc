@@ -609,6 +609,8 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
           verdict != EntryFilter::Verdict::kShadowed) {
         LISSOM_RETURN_IF_ERROR(ReadValue(it, key.kind(), &value));
         poller.NoteValue(value.size());
+        if (key_has_output && verdict == EntryFilter::Verdict::kKeep)
+          output.NoteOldVersion(key, value, nullptr);
         LISSOM_ASSIGN_OR_RETURN(
             const bool is_kept,
             operands.AddFiltered(key, value,

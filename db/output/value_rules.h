@@ -33,6 +33,8 @@ struct ValueRules {
   OperandAwareFilter* operand_filter = nullptr;
   // The filter gets only values that are newer than this sequence.
   SequenceNumber newest_snapshot = 0;
+  // The filter gets only operands that are newer than this sequence.
+  SequenceNumber operands_after = 0;
 
   bool any() const {
     return expired_by != 0 || expired_earlier != nullptr || filter != nullptr;

@@ -143,6 +143,18 @@ TEST_F(CppCallbacks, FilterGetsOnlyValuesAndFilterMergeOperandOnlyOperands) {
   EXPECT_EQ(Get("merged") + "," + Get("put"), "13,2");
 }
 
+TEST_F(CppCallbacks, AFilterLeavesTheOperandsThatASnapshotReads) {
+  options_.compaction_filter = &filter_;
+  ASSERT_DONE(Open());
+  Merge("key", {"-1", "~2"});
+  const rocksdb::Snapshot* const snapshot = db_->GetSnapshot();
+  Merge("key", {"-3", "4"});
+  ASSERT_DONE(Compact());
+  EXPECT_EQ(Get("key", snapshot), "-1~2");
+  EXPECT_EQ(Get("key"), "-1~24");
+  db_->ReleaseSnapshot(snapshot);
+}
+
 TEST_F(CppCallbacks, AFilterThatThrowsAtAnOperandChangesNothing) {
   options_.compaction_filter = &filter_;
   ASSERT_DONE(Open());
