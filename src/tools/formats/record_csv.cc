@@ -139,9 +139,9 @@ class RowReader final : public RecordReader {
         lines_(lines),
         limits_(RowLimits(format_)),
         is_dump_(format_.as_dump) {
-    if (is_dump_ && !format_.header_line.has_value()) {
-      format_.header_line = is_tsv() ? 0 : 1;
-    }
+    // A piece of a CSV dump may lack the header, so that one is still checked.
+    if (is_dump_ && is_tsv())
+      format_.header_line = format_.header_line.value_or(0);
     has_header_ = format_.header_line.value_or(is_tsv() ? 0 : 1) != 0;
     if (!is_tsv()) return;
     delimiter_ = '\t';
@@ -275,6 +275,12 @@ absl::StatusOr<bool> RowReader::Next(Record* record) {
     if (const std::optional<TsvText> text = DumpOfRow()) {
       LISSOM_RETURN_IF_ERROR(StopsTheFile(BeginDump(*text)));
       continue;
+    }
+    if (!has_header_ && !row().HasSingleBlanks(padding_)) {
+      return Bad(
+          "the first row has one blank next to each delimiter, but this row "
+          "does not: quote the fields whose blanks are data, or keep all "
+          "blanks with --as-dump");
     }
     row_->Trim(padding_);
     if (IsEmptyRow() && !IsEmptyEntry()) {
@@ -455,6 +461,8 @@ absl::Status RowReader::Begin(Record* record) {
   // Without a header, a blank in tsv is more probably data.
   if ((has_header_ || !is_tsv()) && delimiter_ != ' ' && !is_dump_) {
     padding_ = row().PaddingOf(/*of_all=*/!has_header_);
+    // More blanks than one may be the indentation of a value.
+    if (!has_header_ && !row().HasSingleBlanks(padding_)) padding_ = {};
   }
   row_->AllowBlanksAroundQuotes(padding_.any());
   row_->Trim(padding_);

@@ -103,6 +103,23 @@ Row::Padding Row::PaddingOf(bool of_all) const {
   return {.before = before >= needed, .after = after >= needed};
 }
 
+bool Row::HasSingleBlanks(Padding padding) const {
+  for (size_t i = 1; i < size_ && padding.any(); ++i) {
+    const std::string& left = fields_[i - 1].text;
+    const std::string& right = fields_[i].text;
+    if (right.empty()) continue;
+    if (padding.before && !fields_[i].quoted &&
+        (!right.starts_with(' ') || right.starts_with("  "))) {
+      return false;
+    }
+    if (padding.after && !fields_[i - 1].quoted &&
+        (!left.ends_with(' ') || left.ends_with("  "))) {
+      return false;
+    }
+  }
+  return true;
+}
+
 void Row::Trim(Padding padding) {
   for (size_t i = 0; i < size_ && padding.any(); ++i) {
     if (fields_[i].quoted) continue;

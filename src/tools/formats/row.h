@@ -54,6 +54,9 @@ class Row {
   void AllowBlanksAroundQuotes(bool allow) { allows_blanks_ = allow; }
   // Returns the blanks next to any delimiter or, with `of_all`, next to all.
   Padding PaddingOf(bool of_all) const;
+  // Says whether each delimiter has exactly one blank where `padding` has any.
+  // Quoted and empty fields are not checked.
+  bool HasSingleBlanks(Padding padding) const;
   // Removes such blanks from the fields that are not quoted.
   void Trim(Padding padding);
 

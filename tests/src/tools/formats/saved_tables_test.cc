@@ -137,6 +137,16 @@ TEST(SavedTable, BlanksAreDataUnlessTheFirstRowHasThem) {
   RecordFormat format = Csv();
   format.header_line = 0;
   EXPECT_EQ(ReadAll(format, "a, 1\nb, 2\n"), (Entries{{"a", "1"}, {"b", "2"}}));
+  EXPECT_EQ(ReadAll(format, "a,  if x:\nb, y\n"),
+            (Entries{{"a", "  if x:"}, {"b", " y"}}));
+  for (const char* text : {"a, 1\nb,2\n", "a, 1\nb,   2\n"}) {
+    EXPECT_THAT(FirstError(format, text), HasSubstr("one blank")) << text;
+  }
+}
+
+TEST(SavedTable, APieceOfACsvDumpDoesNotLoseItsFirstRow) {
+  EXPECT_THAT(FirstError({.name = "csv", .as_dump = true}, "a,1\nb,2\n"),
+              HasSubstr("--header-line"));
 }
 
 TEST(SavedTable, BackslashesAreDecodedOnlyOnRequest) {
