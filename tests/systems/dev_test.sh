@@ -6,9 +6,8 @@ set -euo pipefail
 root=$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir "$work/bin" "$work/cmake"
-cp "$root/dev" "$work"
-cp "$root/cmake/packages.txt" "$work/cmake"
+mkdir "$work/bin" "$work/cmake" "$work/benchmarks" "$work/.ci"
+for file in dev cmake/packages.txt benchmarks/verbs.sh .ci/lint.sh; do cp "$root/$file" "$work/$file"; done
 for program in cat dirname grep ln mkdir readlink rm; do
   ln -s "$(type -P "$program")" "$work/bin"
 done
@@ -84,11 +83,9 @@ echo 'CMAKE_CXX_COMPILER:FILEPATH=/usr/bin/clang++-22' >"$work/build/test/CMakeC
 dev 0 -- test
 lacks --fresh
 
-# The bindings share the engine of the release, and are still found at their older place.
-mkdir "$work/build/bindings"
+# The bindings share the engine of the release.
 dev 0 -- bindings
 shows "cmake --build build/release"
-[[ $(readlink "$work/build/bindings") == release ]] || fail "build/bindings is no link"
 
 dev 0 "LEFT_OUT=lissomd is not built" -- build
 shows "lissomd is not built"
