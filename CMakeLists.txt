@@ -2,7 +2,7 @@
 # Each folder is a static library, which links only the layers below it
 # (db/README.md, "The folders"). Users link lissom::lissom. `./dev` is the script
 # that builds, tests and measures.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS include/lissom/version.h lissom_numbers REGEX "^#define LISSOM_VERSION_[A-Z]+ [0-9]+$")
 string(REGEX MATCHALL "[0-9]+" lissom_numbers "${lissom_numbers}")
 list(JOIN lissom_numbers "." lissom_numbers)
@@ -12,13 +12,14 @@ project(lissom VERSION ${lissom_numbers} LANGUAGES CXX
 
 option(LISSOM_BUILD_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_BENCHMARKS "Build the benchmarks" ${PROJECT_IS_TOP_LEVEL})
-option(LISSOM_BUILD_TOOLS "Build the programs lissom, lissom_bench and lissom_demo" ${PROJECT_IS_TOP_LEVEL})
+option(LISSOM_BUILD_TOOLS "Build the programs lissom, lissom_bench and lissom_demo. AUTO: if their libraries are found"
+  ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_BUILD_EXAMPLES "Build the examples" ${PROJECT_IS_TOP_LEVEL})
 option(LISSOM_CLUSTER "Build the cluster layer: lissom::cluster and lissomd" OFF)
 option(LISSOM_REQUIRE_SERVER "Fail if a library is missing that LISSOM_CLUSTER needs" OFF)
 option(LISSOM_BUILD_PYTHON "Build the Python package" OFF)
 option(LISSOM_BUILD_ROCKSDB "Build liblissom-rocksdb, which has RocksDB's C functions" OFF)
-option(LISSOM_TEST_BINDINGS "Test both, linked statically; needs Python's library and RocksDB" OFF)
+option(LISSOM_TEST_BINDINGS "Test both; needs Python's headers and RocksDB" OFF)
 option(LISSOM_BUILD_JAVA "Build the native library of the jar for Java" OFF)
 option(LISSOM_INSTALL "Have `cmake --install` install lissom" ${PROJECT_IS_TOP_LEVEL})
 option(BUILD_SHARED_LIBS "Build lissom as a shared library" OFF)
@@ -38,6 +39,7 @@ if(APPLE AND LISSOM_INSTALL AND NOT DEFINED CMAKE_INSTALL_NAME_DIR)
 endif()
 
 list(APPEND CMAKE_MODULE_PATH "${CMAKE_CURRENT_SOURCE_DIR}/cmake")
+include(compiler)
 include(lissom)
 include(dependencies)
 include(bindings)

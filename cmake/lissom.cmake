@@ -9,7 +9,6 @@ if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_CXX_STANDARD 23)
   set(CMAKE_CXX_STANDARD_REQUIRED ON)
   set(CMAKE_CXX_EXTENSIONS OFF)
-  set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # There are none.
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   find_program(LISSOM_CCACHE ccache)
   if(LISSOM_CCACHE)
@@ -58,15 +57,11 @@ target_compile_options(lissom_flags INTERFACE
   $<$<BOOL:${lissom_werror}>:-Werror>
   # A project that takes lissom in and names no build type gets it optimised.
   $<$<STREQUAL:$<CONFIG>,>:-O2>
-  # Debian 12's Abseil includes <ciso646>, which has a #warning from libstdc++ 15 on.
+  # Debian 12's Abseil includes <ciso646>, which has a #warning.
   -Wno-cpp
-  # GCC 12 takes std::string::insert and assign for overlapping copies (PR105329).
-  $<$<CXX_COMPILER_ID:GNU>:-Wno-restrict>
   # GCC guesses that an iterator's child is of the one class it can see, and puts
   # copies of that class's moves into themselves: twice the code of a merge.
   $<$<CXX_COMPILER_ID:GNU>:-fno-devirtualize-speculatively>
-  # Newer versions of clang blame us for what std::stable_sort of libstdc++ 12 calls.
-  $<$<AND:$<CXX_COMPILER_ID:Clang>,$<VERSION_GREATER:$<CXX_COMPILER_VERSION>,21>>:-Wno-deprecated-declarations>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 # The engine catches std::bad_alloc and uses dynamic_cast, whatever a parent project or a
 # packager switches off. Its users do not get these flags.
@@ -86,7 +81,7 @@ if(LISSOM_SANITIZE)
   target_link_options(lissom_flags INTERFACE -fsanitize=${sanitizers})
   if("address" IN_LIST LISSOM_SANITIZE AND NOT BUILD_SHARED_LIBS)
     # Relocating the sanitizers' tables takes a quarter of a program's start.
-    target_link_options(lissom_flags INTERFACE -no-pie)
+    target_link_options(lissom_flags INTERFACE $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   endif()
 endif()
 
@@ -177,8 +172,7 @@ function(lissom_optimize_for_tests target)
   endif()
   if(level)
     set_target_properties(${target} PROPERTIES LISSOM_OPTIMIZATION ${level})
-    # With -O1 GCC 12 sees it in constants that are copied (std::vector's).
-    target_compile_options(${target} PRIVATE ${level} $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+    target_compile_options(${target} PRIVATE ${level})
   endif()
   if(TARGET lissom_precompiled${level})
     lissom_use_precompiled(${target} lissom_precompiled${level})

@@ -142,6 +142,6 @@ install(FILES ${PROJECT_BINARY_DIR}/lissomConfig.cmake ${CMAKE_CURRENT_LIST_DIR}
 
 foreach(program lissom_cli lissom_bench lissomd)
   if(TARGET ${program})
-    install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+    install(TARGETS ${program} RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT ${program})
   endif()
 endforeach()

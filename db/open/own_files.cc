@@ -74,8 +74,7 @@ absl::StatusOr<FileEvidence> EvidenceOfTable(FileSystem& files,
   LISSOM_ASSIGN_OR_RETURN(const std::optional<std::string> end,
                           ReadEdge(files, path, 8, /*at_end=*/true));
   if (!end.has_value()) return FileEvidence::kForeign;
-  // Comparing the string with a literal makes g++ 12 warn falsely.
-  const std::string_view magic = *end;
+  const std::string& magic = *end;
   if (magic == kRocksDb || magic == kLevelDb) return FileEvidence::kForeign;
   if (magic != "lissomtb") return FileEvidence::kNone;
   const absl::StatusOr<TableIdentity> table = ReadTableIdentity(files, path);

@@ -31,8 +31,6 @@ enum class LogKind : uint8_t { kWal = 1, kManifest = 2 };
 struct SyncMark {
   uint64_t log_number = 0;
   uint64_t offset = 0;
-  // clang-tidy 14 finds a null pointer in the generated comparison.
-  // NOLINTNEXTLINE(modernize-use-nullptr)
   friend auto operator<=>(const SyncMark&, const SyncMark&) = default;
 };
 

@@ -1,5 +1,4 @@
-# The Python package: lissom/ and the module lissom._core. The tests link
-# lissom::python_parts into an interpreter of their own.
+# The Python package: lissom/ and the module lissom._core.
 lissom_library(python_parts
   SRCS exceptions.cc file_writer.cc interpreter.cc keys.cc management.cc module.cc scan.cc
     scope.cc store.cc view.cc waiting.cc
@@ -8,14 +7,11 @@ target_include_directories(lissom_python_parts SYSTEM PUBLIC ${Python3_INCLUDE_D
 execute_process(
   COMMAND ${Python3_EXECUTABLE} -c "import sysconfig; print(sysconfig.get_config_var('SOABI'))"
   OUTPUT_VARIABLE abi OUTPUT_STRIP_TRAILING_WHITESPACE)
-# Free-threaded Python has no limited API, so each version needs a build of its own. For
-# the others, one build serves version 3.11 and all later ones.
+# One build serves Python 3.15 and all later versions that have the GIL. Free-threaded Python
+# needs a build of its own, because its stable ABI lacks the mutex that ModuleLock uses.
 if(NOT abi MATCHES "^cpython-[0-9]+t")
   set(abi abi3)
-  target_compile_definitions(lissom_python_parts PRIVATE Py_LIMITED_API=0x030B0000)
-endif()
-if(NOT LISSOM_BUILD_PYTHON)
-  return()
+  target_compile_definitions(lissom_python_parts PRIVATE Py_LIMITED_API=0x030F0000)
 endif()
 
 # The build directory gets the whole package, so PYTHONPATH can point there.
@@ -38,9 +34,16 @@ foreach(file ${files})
   configure_file(${file} ${package}/${name} COPYONLY)
 endforeach()
 
+# What build_backend.py packs.
+add_custom_target(lissom_wheel_contents)
+add_dependencies(lissom_wheel_contents lissom_python)
+if(TARGET lissom_cli)
+  add_dependencies(lissom_wheel_contents lissom_cli)
+endif()
+
 set(LISSOM_PYTHON_DIR lib/python3/dist-packages CACHE STRING
   "Where `cmake --install` puts the Python package, below the prefix")
-if(LISSOM_INSTALL)
+if(LISSOM_INSTALL AND LISSOM_BUILD_PYTHON)
   install(TARGETS lissom_python DESTINATION ${LISSOM_PYTHON_DIR}/lissom COMPONENT python)
   install(FILES ${files} DESTINATION ${LISSOM_PYTHON_DIR}/lissom COMPONENT python)
 endif()

@@ -1,11 +1,13 @@
 """Makes a wheel or the sdist in DIRECTORY. pip calls it, too (PEP 517).
 
-    build_backend.py BUILD DIRECTORY [--auditwheel]
+    build_backend.py BUILD DIRECTORY
     build_backend.py --sdist DIRECTORY
     build_backend.py --platform TAG PACKAGE LICENSES DIRECTORY
 
-The last form packs the folder PACKAGE, whose module was built for the platform
-TAG, and the folder with the licences of the libraries in that module.
+The first form packs the module and the program `lissom` of a CMake build on
+Debian, and lets auditwheel add the libraries that they need. The last form
+packs the folder PACKAGE, whose module was built for the platform TAG, and the
+folder with the licences of the libraries in that module.
 
 CMake does all the compiling, so a general backend would only add a download.
 Without one, pip needs no index to install lissom from its repository.
@@ -21,10 +23,9 @@ import sys
 import sysconfig
 import tarfile
 import tempfile
+import tomllib
 import zipfile
 from pathlib import Path
-
-import tomllib
 
 ROOT = Path(__file__).resolve().parents[2]
 VERSION = ".".join(re.findall(
@@ -32,17 +33,21 @@ VERSION = ".".join(re.findall(
     (ROOT / "include/lissom/version.h").read_text(encoding="utf-8")))
 NAME = f"lissom-{VERSION}"
 INFO = f"{NAME}.dist-info"
-# The Debian packages whose libraries auditwheel adds.
+SCRIPTS = f"{NAME}.data/scripts"
+# The Debian packages whose code is in a wheel that auditwheel has completed.
 ADDED = {"abseil": "libabsl-dev", "xxhash": "libxxhash-dev",
-         "zstd": "libzstd-dev"}
+         "zstd": "libzstd-dev", "cli11": "libcli11-dev",
+         "nlohmann-json": "nlohmann-json3-dev", "libedit": "libedit2",
+         "libbsd": "libbsd0", "libmd": "libmd0", "ncurses": "libtinfo6"}
 SOURCES = ["CMakeLists.txt", "LICENSE", "pyproject.toml", "docs/python.md",
-           "cmake", "include", "util", "table", "db", "src"]
+           "cmake", "include", "util", "table", "db", "src",
+           "benchmarks/bench"]
 
 
 def python_and_abi() -> str:
-    """Free-threaded Python has no stable ABI, so its wheel is for it alone."""
+    """The wheel of a free-threaded Python is for that version alone."""
     if not sysconfig.get_config_var("Py_GIL_DISABLED"):
-        return "cp311-abi3"
+        return "cp315-abi3"
     python = f"cp{sys.version_info.major}{sys.version_info.minor}"
     return f"{python}-{python}{sys.abiflags}"
 
@@ -61,10 +66,9 @@ Description-Content-Type: text/markdown
 """.encode() + (ROOT / str(project["readme"])).read_bytes()
 
 
-def processors() -> int:
-    if sys.platform == "linux":
-        return len(os.sched_getaffinity(0))
-    return os.cpu_count() or 1
+def jobs() -> str:
+    return (os.environ.get("CMAKE_BUILD_PARALLEL_LEVEL")
+            or os.environ.get("LISSOM_JOBS") or str(os.process_cpu_count()))
 
 
 def this_platform() -> str:
@@ -77,18 +81,17 @@ def this_platform() -> str:
     return f"macosx_{version.partition('.')[0]}_0_{processor}"
 
 
-def compile_module(build: Path) -> None:
-    left_out = ["TESTS", "BENCHMARKS", "TOOLS", "EXAMPLES"]
+def compile_contents(build: Path) -> None:
+    left_out = ["TESTS", "BENCHMARKS", "EXAMPLES"]
     # With the generator of `./dev`, the compiler cache has its engine.
     ninja = shutil.which("ninja") and not (build / "Makefile").exists()
     subprocess.run(
         ["cmake", "-S", ROOT, "-B", build, *(["-GNinja"] if ninja else []),
-         "-DCMAKE_BUILD_TYPE=Release",
+         "-DCMAKE_BUILD_TYPE=Release", "-DLISSOM_BUILD_TOOLS=AUTO",
          "-DLISSOM_BUILD_PYTHON=ON", f"-DPython3_EXECUTABLE={sys.executable}",
          *(f"-DLISSOM_BUILD_{part}=OFF" for part in left_out)], check=True)
-    jobs = os.environ.get("LISSOM_JOBS", str(processors()))
-    subprocess.run(["cmake", "--build", build, "--parallel", jobs, "--target",
-                    "lissom_python"], check=True)
+    subprocess.run(["cmake", "--build", build, "--parallel", jobs(),
+                    "--target", "lissom_wheel_contents"], check=True)
 
 
 def files_of(folder: Path, name_in_wheel: str) -> dict[str, bytes]:
@@ -98,10 +101,14 @@ def files_of(folder: Path, name_in_wheel: str) -> dict[str, bytes]:
 
 def installed_files(build: Path) -> dict[str, bytes]:
     with tempfile.TemporaryDirectory() as prefix:
-        subprocess.run(["cmake", "--install", build, "--prefix", prefix,
-                        "--component", "python", "--strip"], check=True)
+        for component in "python", "lissom_cli":
+            subprocess.run(["cmake", "--install", build, "--prefix", prefix,
+                            "--component", component, "--strip"], check=True)
         package = next(Path(prefix).rglob("_core.*.so")).parent
-        return files_of(package, "lissom")
+        files = files_of(package, "lissom")
+        if (programs := Path(prefix, "bin")).exists():
+            files |= files_of(programs, SCRIPTS)
+        return files
 
 
 def licences_of_added_libraries() -> dict[str, bytes]:
@@ -134,7 +141,8 @@ def write_wheel(files: dict[str, bytes], directory: Path,
     with zipfile.ZipFile(path, "w") as wheel:
         for name, content in files.items():
             entry = zipfile.ZipInfo(name)
-            entry.external_attr = 0o100644 << 16
+            mode = 0o100755 if name.startswith(SCRIPTS) else 0o100644
+            entry.external_attr = mode << 16
             wheel.writestr(entry, content, zipfile.ZIP_DEFLATED)
     return path
 
@@ -143,7 +151,7 @@ def build_wheel(wheel_directory: str, config_settings: object = None,
                 metadata_directory: object = None) -> str:
     abi = python_and_abi().partition("-")[2]
     build = ROOT / ("build/python" if abi == "abi3" else f"build/python-{abi}")
-    compile_module(build)
+    compile_contents(build)
     return write_wheel(installed_files(build), Path(wheel_directory)).name
 
 
@@ -177,8 +185,6 @@ def main(arguments: list[str]) -> None:
                         | files_of(Path(licenses), f"{INFO}/licenses"),
                         Path(directory), tag)
         case [build, directory]:
-            write_wheel(installed_files(Path(build)), Path(directory))
-        case [build, directory, "--auditwheel"]:
             files = installed_files(Path(build))
             with tempfile.TemporaryDirectory() as folder:
                 plain = write_wheel(files | licences_of_added_libraries(),

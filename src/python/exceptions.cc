@@ -62,7 +62,7 @@ std::string_view AdviceFor(const ErrorDetail& detail) {
 }
 
 void SetAttribute(const Ref& object, const char* name, const Ref& value) {
-  if (Call(PyObject_SetAttrString, object.get(), name, value.get()) != 0) {
+  if (PyObject_SetAttrString(object.get(), name, value.get()) != 0) {
     throw Raised();
   }
 }
@@ -111,8 +111,7 @@ void Raise(const absl::Status& status, std::string message) {
   const ErrorDetail detail = DetailOf(status).value_or(ErrorDetail());
   PyObject* const its_class = ClassOf(status.code(), detail.kind);
   const Ref arguments = NewTuple(NewText(message.append(AdviceFor(detail))));
-  const Ref exception =
-      Own(Call(PyObject_CallObject, its_class, arguments.get()));
+  const Ref exception = Own(PyObject_CallObject(its_class, arguments.get()));
   if (detail.error_number != 0) {
     SetAttribute(exception, "errno", Own(PyLong_FromLong(detail.error_number)));
   }
@@ -129,12 +128,12 @@ void Raise(const absl::Status& status, std::string message) {
   if (IsTransient(status)) {
     SetAttribute(exception, "transient", Share(Py_True));
   }
-  Call(PyErr_SetObject, its_class, exception.get());
+  PyErr_SetObject(its_class, exception.get());
   throw Raised();
 }
 
 void RaiseTypeError(const std::string& message) {
-  Call(PyErr_SetString, PyExc_TypeError, message.c_str());
+  PyErr_SetString(PyExc_TypeError, message.c_str());
   throw Raised();
 }
 

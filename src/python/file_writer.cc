@@ -37,8 +37,7 @@ class FileWriter {
     if (last_key_.has_value() && order_->Compare(*last_key_, key) >= 0) {
       const auto shown = [](std::string_view bytes) {
         return TextOf(
-            Own(Call(PyObject_Repr, NewBytes(bytes.substr(0, 100)).get()))
-                .get());
+            Own(PyObject_Repr(NewBytes(bytes.substr(0, 100)).get())).get());
       };
       Raise(absl::InvalidArgumentError("the key " + shown(key) +
                                        " does not come after " +

@@ -18,7 +18,7 @@ void CheckSize(size_t size, const char* what, size_t max_size) {
 }
 
 [[noreturn]] void RaiseWrongType(PyObject* object, const std::string& rule) {
-  const Ref type = Own(Call(PyType_GetName, Py_TYPE(object)));
+  const Ref type = Own(PyType_GetName(Py_TYPE(object)));
   RaiseTypeError(rule + ", not " + TextOf(type.get()));
 }
 
@@ -27,13 +27,13 @@ void CheckSize(size_t size, const char* what, size_t max_size) {
 class Buffer {
  public:
   explicit Buffer(PyObject* object) {
-    if (Call(PyObject_GetBuffer, object, &buffer_, PyBUF_FULL_RO) != 0) {
+    if (PyObject_GetBuffer(object, &buffer_, PyBUF_FULL_RO) != 0) {
       throw Raised();
     }
   }
   Buffer(const Buffer&) = delete;
   Buffer& operator=(const Buffer&) = delete;
-  ~Buffer() { Call(PyBuffer_Release, &buffer_); }
+  ~Buffer() { PyBuffer_Release(&buffer_); }
 
   size_t size() const { return static_cast<size_t>(buffer_.len); }
   bool is_scalar() const { return buffer_.ndim == 0; }
@@ -104,7 +104,7 @@ constexpr size_t kCounterBytes = 8;
 
 // Takes an int, or any object with __index__.
 std::string CounterOfInteger(PyObject* integer) {
-  auto number = static_cast<uint64_t>(Call(PyLong_AsLongLong, integer));
+  auto number = static_cast<uint64_t>(PyLong_AsLongLong(integer));
   if (PyErr_Occurred() != nullptr) throw Raised();
   std::string bytes;
   for (; bytes.size() < kCounterBytes; number >>= 8) {
@@ -145,15 +145,7 @@ std::string CounterOf(PyObject* object) {
 
 }  // namespace
 
-void SleepForever() {
-  for (;;) pause();
-}
-
 #ifdef Py_GIL_DISABLED
-#if PY_VERSION_HEX < 0x030E0000
-#error "Of the free-threaded Pythons, lissom needs 3.14 or later."
-#endif
-
 namespace {
 
 // A waiting thread may be given the mutex while a fork has stopped it. So the
@@ -185,7 +177,7 @@ Bytes::Bytes(PyObject* object, const char* what, size_t max_size) {
     PyBytes_AsStringAndSize(object, &data, &size);
     view_ = {data, static_cast<size_t>(size)};
   } else if (PyUnicode_Check(object)) {
-    const char* const data = Call(PyUnicode_AsUTF8AndSize, object, &size);
+    const char* const data = PyUnicode_AsUTF8AndSize(object, &size);
     if (data == nullptr) throw Raised();
     view_ = {data, static_cast<size_t>(size)};
   } else {
@@ -220,19 +212,19 @@ std::string TextOf(PyObject* object) {
 
 bool IsTrue(PyObject* object) {
   if (object == Py_None) return false;
-  const int is_true = Call(PyObject_IsTrue, object);
+  const int is_true = PyObject_IsTrue(object);
   if (is_true < 0) throw Raised();
   return is_true != 0;
 }
 
 double NumberOf(PyObject* object) {
-  const double number = Call(PyFloat_AsDouble, object);
+  const double number = PyFloat_AsDouble(object);
   if (PyErr_Occurred() != nullptr) throw Raised();
   return number;
 }
 
 uint64_t CountOf(PyObject* object) {
-  const uint64_t count = Call(PyLong_AsUnsignedLongLong, object);
+  const uint64_t count = PyLong_AsUnsignedLongLong(object);
   if (PyErr_Occurred() != nullptr) throw Raised();
   return count;
 }
@@ -250,8 +242,8 @@ Ref NewBytes(std::string_view bytes) {
 }
 
 Ref NewText(std::string_view text) {
-  return Own(Call(PyUnicode_DecodeUTF8, text.data(), std::ssize(text),
-                  "surrogateescape"));
+  return Own(
+      PyUnicode_DecodeUTF8(text.data(), std::ssize(text), "surrogateescape"));
 }
 
 Ref NewNumber(uint64_t number) {
@@ -259,7 +251,7 @@ Ref NewNumber(uint64_t number) {
 }
 
 Ref NewList(std::span<Ref> elements) {
-  Ref list = Own(Call(PyList_New, std::ssize(elements)));
+  Ref list = Own(PyList_New(std::ssize(elements)));
   Py_ssize_t index = 0;
   for (Ref& element : elements) {
     PyList_SetItem(list.get(), index++, element.release());

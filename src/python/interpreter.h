@@ -6,7 +6,6 @@
 #ifndef LISSOM_SRC_PYTHON_INTERPRETER_H_
 #define LISSOM_SRC_PYTHON_INTERPRETER_H_
 
-#define PY_SSIZE_T_CLEAN
 #include <Python.h>
 
 #include <algorithm>
@@ -27,43 +26,12 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 
-// These macros change a reference count in place, by the rules of the Python
-// whose headers are used. Later versions have immortal objects, whose counts
-// that would wrap. Use Share and Release, which call functions.
-#undef Py_CLEAR
-#undef Py_DECREF
-#undef Py_INCREF
-#undef Py_NewRef
-#undef Py_RETURN_FALSE
-#undef Py_RETURN_NONE
-#undef Py_RETURN_TRUE
-#undef Py_XDECREF
-#undef Py_XINCREF
-#undef Py_XNewRef
-#pragma GCC poison Py_DECREF Py_INCREF Py_XDECREF Py_XINCREF
-
 namespace lissom::python {
 
 struct Raised {};
 
-[[noreturn]] void SleepForever();
-
-// Wraps each call that may take the GIL or run Python code, which even the
-// allocation of a tuple can do. Before version 3.14, Python ends a daemon
-// thread there with pthread_exit when the program exits. That would run our
-// destructors without the GIL, or abort the process. So the thread stops here
-// instead.
-template <typename Function, typename... Argument>
-auto Call(Function function, Argument... arguments) {
-  try {
-    return function(arguments...);
-  } catch (...) {
-    SleepForever();
-  }
-}
-
 struct Release {
-  void operator()(PyObject* object) const { Call(Py_DecRef, object); }
+  void operator()(PyObject* object) const { Py_DecRef(object); }
 };
 using Ref = std::unique_ptr<PyObject, Release>;
 
@@ -74,10 +42,7 @@ inline Ref Own(PyObject* object) {
 }
 
 // Makes a new reference from a borrowed one.
-inline Ref Share(PyObject* object) {
-  Py_IncRef(object);
-  return Ref(object);
-}
+inline Ref Share(PyObject* object) { return Ref(Py_NewRef(object)); }
 
 // --- Exceptions
 
@@ -128,7 +93,7 @@ struct Entry<kFunction> {
       return kFunction(arguments...);
     } catch (const Raised&) {
     } catch (const std::exception&) {  // No memory, or no thread.
-      Call(PyErr_NoMemory);
+      PyErr_NoMemory();
     }
     if constexpr (std::is_pointer_v<Result>) {
       return nullptr;
@@ -175,8 +140,7 @@ Ref NewNumber(uint64_t number);
 Ref NewList(std::span<Ref> elements);
 template <typename... Element>
 Ref NewTuple(const Element&... elements) {
-  return Own(
-      Call(PyTuple_Pack, Py_ssize_t{sizeof...(elements)}, elements.get()...));
+  return Own(PyTuple_Pack(Py_ssize_t{sizeof...(elements)}, elements.get()...));
 }
 
 // The arguments of a call, which the caller keeps alive.
@@ -227,7 +191,7 @@ struct Object {
     return reinterpret_cast<Object*>(self)->content;
   }
   static PyObject* New(PyTypeObject* type, PyObject*, PyObject*) {
-    PyObject* const self = Call(PyType_GenericAlloc, type, Py_ssize_t{0});
+    PyObject* const self = PyType_GenericAlloc(type, 0);
     if (self != nullptr) new (&Of(self)) Content();
     return self;
   }

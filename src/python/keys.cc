@@ -34,7 +34,7 @@ PyObject* GetItem(PyObject* self, PyObject* key) {
   if (Found(view.scope().Get(view.family, KeyOf(key).view(), value))) {
     return NewBytes(value.view()).release();
   }
-  Call(PyErr_SetObject, PyExc_KeyError, key);
+  PyErr_SetObject(PyExc_KeyError, key);
   return nullptr;
 }
 
@@ -72,8 +72,8 @@ std::optional<absl::Time> ExpiryAfter(PyObject* given) {
   if (given == Py_None) return std::nullopt;
   Ref converted;
   if (!PyFloat_Check(given) && !PyLong_Check(given) &&
-      Call(PyObject_HasAttrString, given, "total_seconds") != 0) {
-    converted = Own(Call(PyObject_CallMethod, given, "total_seconds", ""));
+      PyObject_HasAttrString(given, "total_seconds") != 0) {
+    converted = Own(PyObject_CallMethod(given, "total_seconds", ""));
   }
   const double seconds = NumberOf(converted ? converted.get() : given);
   if (std::isnan(seconds) || seconds <= 0) {
@@ -131,7 +131,7 @@ int SetItem(PyObject* self, PyObject* key, PyObject* value) {
   if (Found(view.scope().DeleteExisting(view.family, KeyOf(key).view()))) {
     return 0;
   }
-  Call(PyErr_SetObject, PyExc_KeyError, key);
+  PyErr_SetObject(PyExc_KeyError, key);
   return -1;
 }
 

@@ -81,7 +81,7 @@ class Scanner {
     if (!has_keys_ || !has_values_) return first;
     // Both are taken before the tuple is made, which may run Python code.
     Ref second = Take();
-    Ref pair = Own(Call(PyTuple_New, Py_ssize_t{2}));
+    Ref pair = Own(PyTuple_New(2));
     PyTuple_SetItem(pair.get(), 0, first.release());
     PyTuple_SetItem(pair.get(), 1, second.release());
     return pair;
@@ -193,7 +193,7 @@ Ref AsStored(PyObject* data) {
       throw;
     }
   }
-  Call(PyErr_Clear);
+  PyErr_Clear();
   return Share(data);
 }
 
@@ -205,7 +205,7 @@ int HasEntry(PyObject* self, PyObject* given) {
                              : AsStored(given);
   while (const Ref entry = Object<Scanner>::Of(self).Next()) {
     const int is_equal =
-        Call(PyObject_RichCompareBool, entry.get(), wanted.get(), Py_EQ);
+        PyObject_RichCompareBool(entry.get(), wanted.get(), Py_EQ);
     if (is_equal != 0) return is_equal;
   }
   return 0;

@@ -317,7 +317,7 @@ class TransactionScope final : public Scope {
     absl::Duration waited = terms_.options.lock_timeout;
     while (absl::IsDeadlineExceeded(status) && terms_.extends_lock_timeout &&
            waited < kMaxLockWait && wait.TakeProgress()) {
-      if (Call(PyErr_CheckSignals) != 0) throw Raised();
+      if (PyErr_CheckSignals() != 0) throw Raised();
       status = store_->Read(call);
       waited += terms_.options.lock_timeout;
     }

@@ -66,7 +66,7 @@ Unlocked::Unlocked(Fork fork) : fork_(fork) {
 Unlocked::~Unlocked() {
   if (thread_ == nullptr) return;
   EndCall(fork_);
-  Call(PyEval_RestoreThread, thread_);
+  PyEval_RestoreThread(thread_);
 }
 
 absl::Status Interruptibly(
@@ -96,7 +96,7 @@ absl::Status Interruptibly(
   const auto has_ended = [&] { return end.AwaitBriefly(); };
   while (!WithoutGil(Fork::kMayHappen, has_ended)) {
     if (stop.stop_requested()) continue;
-    const bool has_raised = Call(PyErr_CheckSignals) != 0;
+    const bool has_raised = PyErr_CheckSignals() != 0;
     if (getpid() != process) {
       // A handler has forked, and the child has no such thread.
       std::ignore = thread.release();

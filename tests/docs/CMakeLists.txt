@@ -41,5 +41,5 @@ target_compile_definitions(docs_pages_test PRIVATE LISSOM_SOURCE_DIR="${PROJECT_
 # site_test.py needs the finished site, so `./dev docs --check` runs it.
 if(NOT LISSOM_SANITIZE)
   add_test(NAME docs/filters_test
-    COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/filters_test.py)
+    COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/filters_test.py)
 endif()

@@ -73,27 +73,6 @@ extern "C" [[gnu::visibility("default")]] int pthread_create(
 }
 #endif
 
-// Before version 18, the address sanitizer does not take its locks for a fork.
-// A child could then wait forever for one that another thread had in malloc.
-#if defined(__clang__) && __clang_major__ < 18
-#if __has_feature(address_sanitizer)
-namespace __lsan {
-void LockAllocator();
-void UnlockAllocator();
-void LockThreadRegistry();
-void UnlockThreadRegistry();
-}  // namespace __lsan
-
-// The handlers that are registered first run closest to the fork.
-[[gnu::constructor(101)]] static void LockSanitizerInForks() {
-  pthread_atfork(__lsan::LockAllocator, __lsan::UnlockAllocator,
-                 __lsan::UnlockAllocator);
-  pthread_atfork(__lsan::LockThreadRegistry, __lsan::UnlockThreadRegistry,
-                 __lsan::UnlockThreadRegistry);
-}
-#endif
-#endif
-
 int main(int argc, char** argv) {
   testing::InitGoogleTest(&argc, argv);
   constexpr std::string_view kFile = "--file=";

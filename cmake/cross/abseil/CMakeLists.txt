@@ -1,6 +1,6 @@
 # Builds and installs only the libraries of Abseil that lissom links, as a package that
 # find_package(absl) finds. Abseil's own installation needs all of them compiled.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(abseil_for_lissom LANGUAGES CXX)
 
 set(wanted btree cord core_headers flat_hash_map flat_hash_set function_ref inlined_vector

@@ -10,7 +10,3 @@ lissom_library(member
     status/status_text.cc
   DEPS lissom::cluster_node lissom::cluster_restore lissom::types lissom::links)
 target_link_libraries(lissom_member PRIVATE nlohmann_json::nlohmann_json)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # With -O3 GCC 12 sees it in options that are moved.
-  target_compile_options(lissom_member PRIVATE -Wno-maybe-uninitialized)
-endif()

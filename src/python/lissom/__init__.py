@@ -10,22 +10,18 @@
 A write survives if the process exits or crashes. With sync=True it also
 survives power loss. See the page "Python" in the manual for more.
 """
-from __future__ import annotations
-
 import os
 from collections.abc import Mapping
 from datetime import timedelta
-from typing import TYPE_CHECKING, NamedTuple
+from typing import NamedTuple
 
 from lissom import _core, _options
 from lissom._core import (Closed, Conflict, Damage, Error, Forked,
                           InvalidArgument, Iterator, Locked, Timeout)
 from lissom._database import Database, Family
+from lissom._options import StrOrBytesPath
 from lissom._sst_file import SstFileWriter
 from lissom._views import Batch, Reader, Snapshot, Transaction
-
-if TYPE_CHECKING:
-    from _typeshed import StrOrBytesPath
 
 __all__ = [
     "Backup", "Batch", "Closed", "Conflict", "Damage", "Database",

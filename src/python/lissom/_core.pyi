@@ -3,18 +3,12 @@
 The docstrings repeat those in C++, for editors and for the reference, which is
 built without the module. manual_test.py compares them.
 """
-from __future__ import annotations
-
 from collections import abc
 from datetime import timedelta
-from typing import Any, Literal, TypeAlias, TypeVar, overload
+from typing import Any, Literal, overload
 
-from _typeshed import ReadableBuffer
-
-_Data: TypeAlias = ReadableBuffer | str
-_T = TypeVar("_T")
-_T_co = TypeVar("_T_co", covariant=True)
-_Range: TypeAlias = tuple[str, bytes | None, bytes | None, str]
+type _Data = abc.Buffer | str
+type _Range = tuple[str, bytes | None, bytes | None, str]
 
 version: str
 
@@ -55,10 +49,10 @@ class Closed(Error):
     """The database or another lissom object is closed or has finished."""
 
 
-class Scan(abc.Iterator[_T_co]):
+class Scan[T](abc.Iterator[T]):
     """The iterator that `keys`, `values` and `items` return."""
 
-    def __next__(self) -> _T_co: ...
+    def __next__(self) -> T: ...
     def __contains__(self, entry: object, /) -> bool: ...
 
     def close(self) -> None:
@@ -137,12 +131,12 @@ class Reader(View):
     def get(self, key: _Data) -> bytes | None: ...
 
     @overload
-    def get(self, key: _Data, default: _T) -> bytes | _T:
+    def get[T](self, key: _Data, default: T) -> bytes | T:
         """Returns the value of a key, or `default` if there is no such key."""
 
     def __getitem__(self, key: _Data, /) -> bytes: ...
     def __contains__(self, key: object, /) -> bool: ...
-    def _get_for_update(self, key: _Data, default: _T, /) -> bytes | _T: ...
+    def _get_for_update[T](self, key: _Data, default: T, /) -> bytes | T: ...
 
     def _get_many(self, keys: tuple[_Data, ...], /) -> list[bytes | None]: ...
 

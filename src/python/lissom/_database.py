@@ -1,23 +1,15 @@
 """A database and its column families."""
-from __future__ import annotations
-
 import os
 import random
 import time
 from collections.abc import Callable, Iterable, Mapping
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+from typing import Any, NamedTuple
 
 from lissom import _core, _options
-from lissom._options import Options
-from lissom._views import Batch, ReaderWriter, Snapshot, Transaction
+from lissom._options import Options, StrOrBytesPath
+from lissom._views import Batch, Data, ReaderWriter, Snapshot, Transaction
 
-if TYPE_CHECKING:
-    from _typeshed import StrOrBytesPath
-
-    from lissom._views import Data
-
-_T = TypeVar("_T")
 _random = random.SystemRandom()  # A program's own sequence stays as it is.
 
 
@@ -30,7 +22,7 @@ class _Origin(NamedTuple):
     options: Options
 
 
-def when_unlocked(call: Callable[[], _T], wait: float | timedelta) -> _T:
+def when_unlocked[T](call: Callable[[], T], wait: float | timedelta) -> T:
     """Retries a call that raises Locked, for up to `wait` seconds.
 
     The engine's own lock_wait cannot be interrupted by Ctrl-C or another
@@ -125,8 +117,8 @@ class Family(ReaderWriter):
                                        lock_timeout)
         return transaction
 
-    def transact(self, work: Callable[[Transaction], _T], *,
-                 attempts: int = 100, **options: Any) -> _T:
+    def transact[T](self, work: Callable[[Transaction], T], *,
+                    attempts: int = 100, **options: Any) -> T:
         """Calls `work` with a transaction, commits it, and returns the result.
 
         After a Conflict it starts over, so `work` must have no other side

@@ -1,12 +1,14 @@
 """Converts keyword arguments to the options text that the engine reads."""
 import contextlib
 import math
+import os
 from collections.abc import Iterator, Mapping
 from datetime import timedelta
 
 from lissom._core import InvalidArgument
 
 Options = Mapping[str, object]
+type StrOrBytesPath = str | bytes | os.PathLike[str] | os.PathLike[bytes]
 
 _MERGE_OPERATORS = {"add": "lissom.UInt64Add", "max": "lissom.Max",
                     "append": "lissom.StringAppend:2c"}

@@ -1,16 +1,10 @@
 """SSTable files for bulk loading."""
-from __future__ import annotations
-
 import os
-from typing import TYPE_CHECKING, NoReturn
+from typing import NoReturn
 
 from lissom import _core, _options
-from lissom._views import put_all
-
-if TYPE_CHECKING:
-    from _typeshed import StrOrBytesPath
-
-    from lissom._views import Data, Pairs
+from lissom._options import StrOrBytesPath
+from lissom._views import Data, Pairs, put_all
 
 
 class SstFileWriter(_core.FileWriter):

@@ -1,20 +1,15 @@
 """Reading and changing keys: in a snapshot, a batch or a transaction."""
-from __future__ import annotations
-
 import contextlib
 import itertools
-from collections.abc import Iterable, Mapping, MutableMapping
-from typing import TYPE_CHECKING, Any, NoReturn, TypeAlias, TypeVar, overload
+from collections.abc import Buffer, Iterable, Mapping, MutableMapping
+from typing import TYPE_CHECKING, Any, NoReturn, Self, overload
 
 from lissom import _core
 from lissom._options import encode_name
 
 if TYPE_CHECKING:
-    from _typeshed import ReadableBuffer, SupportsKeysAndGetItem
+    from _typeshed import SupportsKeysAndGetItem
 
-    Data: TypeAlias = ReadableBuffer | str
-    Pairs: TypeAlias = (SupportsKeysAndGetItem[Any, Data | int]
-                        | Iterable[tuple[Data, Data | int]])
     # Type checkers do not know `register`. These are no base classes when the
     # program runs, because their `==` would read the whole database.
     _Mapping = Mapping[bytes, bytes]
@@ -22,8 +17,10 @@ if TYPE_CHECKING:
 else:
     _Mapping = _MutableMapping = object
 
-_T = TypeVar("_T")
-_View = TypeVar("_View", bound="_Part")
+type Data = Buffer | str
+type Pairs = (SupportsKeysAndGetItem[Any, Data | int]
+              | Iterable[tuple[Data, Data | int]])
+
 _MISSING = object()
 _LOCK_WAIT_SECONDS = 10.0  # As long as a plain write waits.
 
@@ -146,7 +143,7 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
     @overload
     def pop(self, key: Data) -> bytes: ...
     @overload
-    def pop(self, key: Data, default: _T) -> bytes | _T: ...
+    def pop[T](self, key: Data, default: T) -> bytes | T: ...
 
     def pop(self, key: Data, default: object = _MISSING) -> object:
         """Deletes a key and returns its value, as a dict does."""
@@ -198,7 +195,7 @@ class _Part(_core.View):
     def __init__(self) -> None:
         raise TypeError("only a database creates these objects")
 
-    def family(self: _View, family: _core.View | str) -> _View:
+    def family(self, family: _core.View | str) -> Self:
         """Returns a view of this object for another column family.
 
         `family` is a Family or its name.
@@ -209,7 +206,7 @@ class _Part(_core.View):
         other._is_first = False
         return other
 
-    def __enter__(self: _View) -> _View:
+    def __enter__(self) -> Self:
         if not self._is_first:
             raise TypeError("`with` would end the whole "
                             f"{type(self).__name__}, not only this family")
@@ -271,7 +268,7 @@ class Transaction(ReaderWriter, _Part):
     @overload
     def get_for_update(self, key: Data) -> bytes | None: ...
     @overload
-    def get_for_update(self, key: Data, default: _T) -> bytes | _T: ...
+    def get_for_update[T](self, key: Data, default: T) -> bytes | T: ...
 
     def get_for_update(self, key: Data, default: object = None) -> object:
         """Reads a key, and guards it against concurrent changes.

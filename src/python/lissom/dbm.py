@@ -3,8 +3,6 @@
     with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
         shelf["otter"] = {"eats": ["urchins"]}
 """
-from __future__ import annotations
-
 import contextlib
 import errno
 import fcntl
@@ -12,16 +10,13 @@ import os
 import shelve
 from collections.abc import Mapping
 from datetime import timedelta
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import lissom
 from lissom import _core, _options
 from lissom._database import when_unlocked
-
-if TYPE_CHECKING:
-    from _typeshed import StrOrBytesPath
-
-    from lissom._views import Data
+from lissom._options import StrOrBytesPath
+from lissom._views import Data
 
 __all__ = ["error", "open"]
 

@@ -140,10 +140,9 @@ class Sampler {
 
   // Reads about `max_bytes` from each start on, and changes the bounds in
   // `options` for that. kDeadlineExceeded: its deadline has passed before a
-  // live key was found. Not inline: g++ 12 would warn without a reason.
-  [[gnu::noinline]] absl::StatusOr<Sample> Estimate(
-      const std::vector<std::string>& starts, ReadOptions& options,
-      uint64_t max_bytes) {
+  // live key was found.
+  absl::StatusOr<Sample> Estimate(const std::vector<std::string>& starts,
+                                  ReadOptions& options, uint64_t max_bytes) {
     Sample sum;
     for (size_t i = 0; i < starts.size(); ++i) {
       const bool is_last = i + 1 == starts.size();  // Then one key is left.

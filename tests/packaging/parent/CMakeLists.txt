@@ -1,6 +1,6 @@
 # A user's project that includes lissom as a subdirectory, as a shared library. It
 # has found Abseil itself, so lissom must not search for another one.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(parent LANGUAGES CXX)
 find_package(absl REQUIRED)
 set(CMAKE_DISABLE_FIND_PACKAGE_absl ON)

@@ -1,9 +1,10 @@
 # A user's project in C++17, without exceptions and RTTI, for parents.sh. It fetches lissom
 # from LISSOM_SOURCE, or else finds an installed one. With OWN_LIBRARIES it has targets of
 # its own for Abseil, zstd and xxHash.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(strict_parent LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 17)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # parents.sh runs single commands of the build.
 add_compile_options(-fno-exceptions -fno-rtti)
 
 if(OWN_LIBRARIES)

@@ -1,6 +1,7 @@
 """CPython's own tests of dbm, shelve and mappings, on lissom.dbm."""
 import contextlib
 import dbm
+import glob
 import os
 import pickle
 import sys
@@ -8,7 +9,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from test import mapping_tests, test_dbm, test_shelve
+import test.support
 
 import lissom.dbm
 
@@ -19,6 +20,11 @@ def which_database(path: str) -> str | None:
 
 
 def main() -> int:
+    # Most distributions of Python have test.support, but leave out the tests.
+    # Debian packages those of its own version, and ./dev installs them.
+    test.__path__[:0] = glob.glob("/usr/lib/python3.*/test")
+    from test import mapping_tests, test_dbm, test_shelve
+
     of_dbm = [type("Dbm", (test_dbm.AnyDBMTestCase, unittest.TestCase),
                    {"module": lissom.dbm})]
     of_shelve = [

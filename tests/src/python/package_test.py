@@ -5,6 +5,7 @@ import ctypes
 import datetime
 import errno
 import functools
+import inspect
 import itertools
 import math
 import os
@@ -122,8 +123,18 @@ class KeysTest(WithDatabase):
         for call in self.db.__getitem__, self.db.__delitem__, self.db.expiry:
             self.assertRaises(KeyError, call, "k")
 
+    def test_each_signature_can_be_inspected(self) -> None:
+        """An annotation must not use a name that only type checkers have."""
+        public = [getattr(module, name) for module in (lissom, lissom.dbm)
+                  for name in module.__all__]
+        public += [member for each in public if inspect.isclass(each)
+                   for _, member in inspect.getmembers(each)]
+        functions = list(filter(inspect.isfunction, public))
+        self.assertIn(lissom.Database.backup, functions)
+        for function in functions:
+            inspect.signature(function)
+
     def test_no_reference_count_drifts(self) -> None:
-        """From Python 3.12 on these objects are immortal."""
         def counts_after(rounds: int) -> list[int]:
             for _ in range(rounds):
                 self.db.get("missing", b"0")
@@ -962,10 +973,10 @@ class FilesTest(WithDatabase):
                 self.assertRaises(KeyError, shelf.popitem)
 
     def test_reorganize_reclaims_the_space_of_deleted_values(self) -> None:
-        with shelve.Shelf(db := lissom.dbm.open("shelf", "c")) as shelf:
+        with shelve.Shelf(lissom.dbm.open("shelf", "c")) as shelf:
             shelf.update(kept=1, deleted=os.urandom(1 << 20))
             del shelf["deleted"]
-            (shelf if sys.version_info >= (3, 15) else db).reorganize()
+            shelf.reorganize()
             self.assertEqual(dict(shelf), {"kept": 1})
         sizes = [file.stat().st_size for file in Path("shelf").iterdir()
                  if file.suffix in (".log", ".sst", ".blob")]

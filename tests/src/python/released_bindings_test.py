@@ -122,7 +122,9 @@ class ReleasedTest(InDirectory):
     def test_a_dump_of_the_command_line(self) -> None:
         subprocess.run([os.environ.get("LISSOM_PROGRAM", "lissom"), "load",
                         "db", self.samples / "dump.jsonl", "--all-families",
-                        "--create"], check=True, stdout=subprocess.DEVNULL)
+                        "--create"], check=True, stdout=subprocess.DEVNULL,
+                       # The program links its own copy of a sanitizer.
+                       env=os.environ | {"LD_PRELOAD": ""})
         self.check("dump.jsonl")
 
     # RocksDB's C functions wrote the next two, but cannot tell an expiry.

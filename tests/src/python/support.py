@@ -8,7 +8,7 @@ import tempfile
 import textwrap
 import unittest
 
-# Python 3.12 and later warn about any fork in a process that has threads.
+# Python warns about any fork in a process that has threads.
 IGNORE_FORK_WARNING = "ignore:This process:DeprecationWarning"
 
 

@@ -14,7 +14,3 @@ lissom_library(cluster_node
     ../controller/cluster_view.cc ../controller/sweeps.cc
   DEPS lissom::cluster_backup lissom::cluster_agreement lissom::cluster_worker lissom::cluster_store
     lissom::db)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # With -O3 GCC 12 sees it in optional texts that are moved.
-  target_compile_options(lissom_cluster_node PRIVATE -Wno-maybe-uninitialized)
-endif()

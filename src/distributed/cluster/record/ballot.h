@@ -21,7 +21,6 @@ struct Ballot {
   uint32_t server = 0;  // The server that chose the ballot.
   uint64_t start = 0;   // The worker's start number; a restart changes it.
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Ballot&) const = default;
 };
 
@@ -29,7 +28,6 @@ struct Stamp {
   Ballot ballot;
   uint64_t count = 0;  // Counts the writes under this ballot, from 1.
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Stamp&) const = default;
 };
 

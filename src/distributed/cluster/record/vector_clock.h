@@ -27,7 +27,6 @@ struct Actor {
   uint32_t server = 0;
   uint64_t number = 0;  // Unique for the server; later ones are higher.
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Actor&) const = default;
 };
 
@@ -35,7 +34,6 @@ struct EventId {
   Actor actor = {};
   uint64_t count = 0;  // From 1.
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const EventId&) const = default;
 };
 

@@ -38,7 +38,6 @@ struct Version {
   // When the value expires, in milliseconds since 1970. A tombstone has none.
   std::optional<uint64_t> expiry_ms = std::nullopt;
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const Version&) const = default;
 };
 

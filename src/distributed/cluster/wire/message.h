@@ -51,7 +51,6 @@ struct CallId {
   uint64_t start = 0;   // Of the worker that asks.
   uint64_t number = 0;  // Increasing.
 
-  // NOLINTNEXTLINE(modernize-use-nullptr): clang-tidy 14 mistakes <=> for it.
   auto operator<=>(const CallId&) const = default;
 };
 

@@ -22,7 +22,3 @@ lissom_library(cluster_worker
     ../sweep/remains.cc ../sweep/sweep_coordinator.cc ../sweep/sweep_ledger.cc
     ../sweep/sweep_watch.cc ../sweep/sweeper.cc
   DEPS lissom::cluster_wire lissom::cluster_store)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # With -O3 GCC 12 sees it in messages that are moved (std::variant's).
-  target_compile_options(lissom_cluster_worker PRIVATE -Wno-maybe-uninitialized)
-endif()

@@ -7,9 +7,6 @@
 //
 //   Thread<int> thread(Call());
 //   while (thread.Resume()) ...   // Once for each Pause, however deep.
-//
-// Give a call a name before you wait for it, as above: GCC 12 destroys its
-// arguments twice otherwise.
 #ifndef LISSOM_TESTS_SRC_DISTRIBUTED_CLUSTER_MODEL_ROUTINE_H_
 #define LISSOM_TESTS_SRC_DISTRIBUTED_CLUSTER_MODEL_ROUTINE_H_
 

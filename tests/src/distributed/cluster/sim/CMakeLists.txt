@@ -5,10 +5,6 @@ lissom_library(cluster_simulation
     simulated_sweeps.cc simulation.cc simulation_options.cc version_clients.cc version_history.cc
     value_clients.cc value_history.cc
   DEPS lissom::member lissom::types lissom::fake_file_systems)
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-  # With -O3 GCC 12 sees it in changes of the map that are moved.
-  target_compile_options(lissom_cluster_simulation PRIVATE -Wno-maybe-uninitialized)
-endif()
 foreach(test changing_simulation data_center failover full_disks health_scenario history level_rise
         scenario simulation spares_simulation sweep_simulation
         value_history value_simulation version_history version_scenario)
