@@ -7,8 +7,8 @@
 
   <properties>
     <kafka.version>4.4.0</kafka.version>
-    <!-- Kafka supports Java 25 only since 4.2, and this example also runs on Kafka 3.9. -->
-    <maven.compiler.release>17</maven.compiler.release>
+    <!-- Kafka supports Java 25 since 4.2. For an older Kafka, pass -Dmaven.compiler.release=17. -->
+    <maven.compiler.release>25</maven.compiler.release>
   </properties>
 
   <dependencies>
