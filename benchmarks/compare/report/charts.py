@@ -12,11 +12,10 @@ from collections.abc import Iterable, Sequence
 from itertools import groupby
 from typing import Any, NamedTuple
 
-import matplotlib  # type: ignore[import]
-from matplotlib.figure import Figure  # type: ignore[import]
-from matplotlib.patches import Circle  # type: ignore[import]
-from matplotlib.transforms import (  # type: ignore[import]
-    Bbox, ScaledTranslation)
+import matplotlib
+from matplotlib.figure import Figure
+from matplotlib.patches import Circle
+from matplotlib.transforms import Bbox, ScaledTranslation
 
 from summary import OURS, Json, ratio_number, ratio_text
 
@@ -203,7 +202,7 @@ class Picture:
     def plot(self, lines: Lines, x_label: str, y_label: str,
              logarithmic: bool = False, places: Sequence[str] = ()) -> None:
         """Draws lines. `places` are the names of the x values 0, 1, 2 ..."""
-        styles = {}
+        styles: dict[str, dict[str, Any]] = {}
         for engine in lines:
             look = ENGINES.get(engine, OTHER_ENGINE)
             styles[engine] = {"color": look.light, "dashes": look.dashes,

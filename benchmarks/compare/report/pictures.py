@@ -47,7 +47,7 @@ def draw_ratios(picture: Picture, title: str, method: str, rows: list[Json],
     picture.text(ratios_right, -5, "ratio", "dim", "right")
     picture.text(picture.width, -5, "n", "dim", "right")
     for row in rows:
-        label = (PLAIN_NAMES.get(row["name"], row["name"])
+        label = (str(PLAIN_NAMES.get(row["name"], row["name"]))
                  + ("" if row["has_tuned_pair"] else "†") + asterisk(row))
         is_mean = begins_with_mean and row is rows[0]
         picture.text(0, 14, label, "strong" if is_mean else "plain")
