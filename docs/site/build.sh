@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the manual and the references into one site, which needs no server and no network.
-# `./dev docs` runs this. A warning of Doxygen or Sphinx, or a dead link, makes it fail.
+# `./dev docs` installs Sphinx and runs this. A warning of Doxygen or Sphinx, or a dead link,
+# makes it fail.
 #
 #   Markdown, contents.rst ------------------+
 #   include/lissom -- header.awk -- Doxygen -+- Sphinx (conf.py) -- build/docs
@@ -24,5 +25,5 @@ printf '\n~~~{eval-rst}\n%s\n~~~\n' "$(<$here/contents.rst)" >>$WORK/index.md
 cp $here/{folders,headers,python}.rst $WORK/reference
 doxygen $here/Doxyfile
 
-/usr/bin/python3 -m sphinx -q -W --keep-going -c $here -d $WORK/.doctrees $WORK $site
-/usr/bin/python3 $here/check_links.py $site
+python3 -m sphinx -q -W --keep-going -c $here -d $WORK/.doctrees $WORK $site
+python3 $here/check_links.py $site

@@ -91,8 +91,9 @@ def add_keywords(page: nodes.document, name: str,
         if anchor not in anchors:
             logging.getLogger(__name__).warning(
                 "search_keywords: there is no section %s", address)
-        page += addnodes.index(
-            entries=[("single", word, anchor, "", None) for word in words])
+        # The search lists an entry last unless it is a main one.
+        page += addnodes.index(entries=[
+            ("single", word, anchor, "main", None) for word in words])
 
 
 def adapt(app: Sphinx, page: nodes.document) -> None:

@@ -30,9 +30,7 @@ def load_stub(version: str) -> types.ModuleType:
 
     core = types.ModuleType("lissom._core")
     vars(core)["version"] = version
-    typeshed = types.SimpleNamespace(ReadableBuffer=bytes)
-    with (mock.patch("typing.overload", overload),
-          mock.patch.dict(sys.modules, _typeshed=typeshed)):
+    with mock.patch("typing.overload", overload):
         exec((SOURCES / "lissom/_core.pyi").read_text(), vars(core))
     return core
 
@@ -40,7 +38,7 @@ def load_stub(version: str) -> types.ModuleType:
 def signature(app: Sphinx, kind: str, name: str, subject: object,
               options: object, arguments: str | None,
               result: str | None) -> tuple[str, str] | None:
-    """Shows the types as they are written, but without private prefixes."""
+    """Shows the types without their modules and private prefixes."""
     if kind == "class" and arguments != "()" and isinstance(subject, type):
         subject = vars(subject).get("__init__")
     if not inspect.isfunction(subject):
@@ -52,8 +50,8 @@ def signature(app: Sphinx, kind: str, name: str, subject: object,
         each if each.name in shortest.parameters else each.replace(default=...)
         for each in longest.parameters.values() if each.name != "self"]
     text = stringify_signature(longest.replace(parameters=parameters))
-    text = text.replace("Ellipsis", "...").replace("_View", "Self")
-    text = re.sub(r"\b_(\w+\.)?", "", text.replace("_core.View", "Family"))
+    text = text.replace("Ellipsis", "...").replace("_core.View", "Family")
+    text = re.sub(r"\b([a-z_]+\.)+_?|\b_", "", text)
     head, _, tail = text.partition(" -> ")
     return head, "" if kind == "class" else tail
 

@@ -15,6 +15,7 @@ const page = vm.createContext({
   show: results => console.log(JSON.stringify(
       results.reverse().map(([name, title, anchor]) => [`${name}.html${anchor}`, title]))),
 });
+vm.runInContext('var window = globalThis', page);
 for (const file of ['_static/searchtools.js', '_static/language_data.js', 'searchindex.js']) {
   const code = fs.readFileSync(`${site}/${file}`, 'utf8');
   vm.runInContext(code.replace(/_displayNextItem\(/g, 'show('), page);
