@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Compiles each source and each header alone.
 
     .ci/includes.py BUILD JOBS

@@ -4,40 +4,40 @@
 
 source_folders=(include util table db src tests benchmarks examples docs)
 
-# All our C++ sources, one a line. Not from git: it may not be there.
+# The C and C++ sources that must be formatted, one a line. Not from git: it may not be there.
+# .ci/old-format.sha256 lists the files that an earlier clang-format has laid out differently.
+# Each keeps that layout until it changes, and its line can then be deleted.
 sources() {
-  local folder
-  for folder in "${source_folders[@]}"; do
-    [[ ! -d $folder ]] || find "$folder" -name '*.h' -o -name '*.cc' -o -name '*.c'
-  done | sort
+  comm -23 <(find "${source_folders[@]}" -name '*.h' -o -name '*.cc' -o -name '*.c' | sort) \
+    <(sha256sum --check .ci/old-format.sha256 2>/dev/null | sed -n 's/: OK$//p' | sort)
 }
 
 check_format() {
-  need check check
+  need check format check
   mkdir -p build
-  if ! sources | xargs clang-format --dry-run -Werror 2>build/format.log; then
+  if ! sources | xargs clang-format-22 --dry-run -Werror 2>build/format.log; then
     sed -n 's/^\([^: ]*\):[0-9]*:[0-9]*: error.*/  \1/p' build/format.log | sort | uniq -c >&2
     die "these sources are not formatted (see build/format.log)." \
       "Run: ./dev format"
   fi
-  { find .ci -type f -perm -u+x ! -name '*.py' -print0 && find cmake "${source_folders[@]}" -name '*.sh' -print0; } |
+  { find .ci -type f -perm -u+x ! -name '*.py' -print0 && find .ci cmake "${source_folders[@]}" -name '*.sh' -print0; } |
     xargs -0 shellcheck -x dev || die "shellcheck found problems"
-  find .ci "${source_folders[@]}" -regex '.*\.pyi?' -print0 | xargs -0 /usr/bin/python3 -m flake8 ||
+  find .ci "${source_folders[@]}" -regex '.*\.pyi?' -print0 | xargs -0 flake8 ||
     die "flake8 found problems"
   find .ci benchmarks src tests/benchmarks tests/docs tests/src/rocksdb tests/src/python/typed_use.py \
     -regex '.*\.pyi?' ! -path 'src/java/*' -print0 |
-    xargs -0 /usr/bin/python3 -m mypy --strict --no-error-summary --cache-dir build/mypy ||
+    xargs -0 mypy --strict --no-error-summary --cache-dir build/mypy ||
     die "mypy found problems"
   # One run cannot read two modules of one name, and src/rocksdb has a generate.py, too.
-  /usr/bin/python3 -m mypy --strict --no-error-summary --cache-dir build/mypy src/java/*.py ||
+  mypy --strict --no-error-summary --cache-dir build/mypy src/java/*.py ||
     die "mypy found problems"
   # Sphinx need not be installed, so its types count as unknown.
-  /usr/bin/python3 -m mypy --strict --no-error-summary --cache-dir build/mypy-site \
+  mypy --strict --no-error-summary --cache-dir build/mypy-site \
     --no-site-packages --disable-error-code import --allow-subclassing-any docs/site/*.py ||
     die "mypy found problems"
-  # A Node.js that is not Debian's does not look for Debian's modules by itself.
   find "${source_folders[@]}" -name '*.js' -print0 |
-    NODE_PATH=/usr/share/nodejs xargs -0 /usr/bin/eslint --format unix || die "eslint found problems"
+    NODE_PATH=$tools/node_modules xargs -0 "$tools/node_modules/.bin/eslint" --config .ci/eslint.config.cjs ||
+    die "eslint found problems"
   say "format: all sources pass clang-format, shellcheck, flake8, mypy and eslint"
 }
 
@@ -58,30 +58,34 @@ check_tidy() {
   need check tidy jni
   configure_tests check test
   compile test src/distributed/cluster/wire/cluster.pb.h lissom_precompiled{,-O0,-O1}
-  run_tidy build/test clang-tidy-22 '-clang-analyzer-*'
+  run_tidy build/test '-clang-analyzer-*'
 }
 
-# Version 22 of the analyzer is no faster, and the NOLINTs are those that 14 needs.
+# The list turns off the checks that `tidy` runs, and the analyzer's checkers that are
+# newer than the sources.
 check_analyze() {
-  need check build cluster test analyze jni
+  local -a off=({bugprone,concurrency,cppcoreguidelines,google,modernize,performance,readability}'-*'
+    clang-analyzer-{core.{BitwiseShift,FixedAddressDereference,NullPointerArithm},'optin.'{core,taint}'.*'}
+    clang-analyzer-security.{ArrayBound,MmapWriteExec,PointerSub,'cert.*'}
+    clang-analyzer-unix.{BlockInCriticalSection,Chroot,Errno,StdCLibraryFunctions,Stream})
+  need check build cluster test tidy jni
   configure alone
   compile alone src/distributed/cluster/wire/cluster.pb.h
-  run_tidy build/alone clang-tidy \
-    '-bugprone-*,-concurrency-*,-cppcoreguidelines-*,-google-*,-modernize-*,-performance-*,-readability-*'
+  run_tidy build/alone "$(printf -- '-%s,' "${off[@]}")"
 }
 
-run_tidy() {  # run_tidy BUILD PROGRAM CHECKS
-  .ci/tidy "$1" "$jobs" "$2" "$3" ||
-    die "$2 found problems. A NOLINT must name its check and its reason."
+run_tidy() {  # run_tidy BUILD CHECKS
+  .ci/tidy "$1" "$jobs" clang-tidy-22 "$2" ||
+    die "clang-tidy found problems. A NOLINT must name its check and its reason."
   # No build of the tests has the programs in C.
   find benchmarks -name '*.c' -print0 |
-    xargs -0 -I {} "$2" --quiet "--checks=$3" {} -- -std=gnu11 -w ||
-    die "$2 found problems in a C program"
-  say "$2: no problems found"
+    xargs -0 -I {} clang-tidy-22 --quiet "--checks=$2" {} -- -std=gnu23 -w ||
+    die "clang-tidy found problems in a C program"
+  say "clang-tidy: no problems found"
 }
 
 check_includes() {
-  need check build cluster test clang jni
+  need check build cluster test test-compiler jni
   configure alone
   compile alone src/distributed/cluster/wire/cluster.pb.h
   .ci/includes.py build/alone "$jobs" || die "a source or a header does not compile alone"
@@ -104,6 +108,6 @@ do_check() {
 }
 
 do_format() {
-  need format check
-  sources | xargs clang-format -i
+  need format format
+  sources | xargs clang-format-22 -i
 }

@@ -115,7 +115,7 @@ do_bench() {
   if [[ $what == --python ]]; then
     need bench build bindings python-bench
     build_bindings
-    PYTHONPATH=build/release/src/python exec /usr/bin/python3 benchmarks/bindings/python.py "${@:2}"
+    PYTHONPATH=build/release/src/python exec python3 benchmarks/bindings/python.py "${@:2}"
   fi
   if [[ $what == --java ]]; then
     build_jar bench

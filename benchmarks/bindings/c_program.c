@@ -11,11 +11,12 @@
 
 enum { kKeyBytes = 16, kValueBytes = 100 };
 
-static char* error = NULL;
+static char* error = nullptr;
 
 static void Check(int is_right) {
-  if (is_right && error == NULL) return;
-  fprintf(stderr, "c_program: %s\n", error == NULL ? "a wrong answer" : error);
+  if (is_right && error == nullptr) return;
+  fprintf(stderr, "c_program: %s\n",
+          error == nullptr ? "a wrong answer" : error);
   _Exit(1);
 }
 
@@ -50,7 +51,7 @@ static rocksdb_t* Open(const char* path) {
   rocksdb_options_set_block_based_table_factory(options, table);
   rocksdb_destroy_db(options, path, &error);
   rocksdb_t* db = rocksdb_open(options, path, &error);
-  Check(db != NULL);
+  Check(db != nullptr);
   rocksdb_options_destroy(options);
   rocksdb_block_based_options_destroy(table);
   rocksdb_cache_destroy(cache);
@@ -96,13 +97,13 @@ static void Scan(rocksdb_t* db, rocksdb_readoptions_t* options,
 
 int main(int argc, char** argv) {
   if (argc != 3) return 2;
-  const uint64_t count = strtoull(argv[2], NULL, 10);
+  const uint64_t count = strtoull(argv[2], nullptr, 10);
   rocksdb_t* db = Open(argv[1]);
   rocksdb_readoptions_t* options = rocksdb_readoptions_create();
   Lap();
   PutAll(db, count);
   const double put = Lap();
-  rocksdb_compact_range(db, NULL, 0, NULL, 0);
+  rocksdb_compact_range(db, nullptr, 0, nullptr, 0);
   GetAll(db, options, count);  // This fills the cache.
   Lap();
   GetAll(db, options, count);

@@ -16,8 +16,8 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import AbstractContextManager, closing, contextmanager
 from typing import Any, NamedTuple
 
-import lmdb  # type: ignore[import]
-import plyvel  # type: ignore[import]
+import lmdb
+import plyvel  # type: ignore[import-not-found, import-untyped, unused-ignore]
 
 import lissom
 

@@ -23,7 +23,7 @@ shift
 for target; do [[ -v platform[$target] ]] || usage; done
 root=$(realpath -- "$here/../..")
 
-"$root/cmake/java/require.sh"
+"$root/cmake/require.sh" python jdk maven
 install_tools
 libraries=()
 for target; do

@@ -21,7 +21,7 @@ this_platform() {
 }
 
 (($# >= 4)) || fail "usage: jar.sh package|install STAGE LICENSES [PLATFORM=]LIBRARY..."
-"$root/cmake/java/require.sh"
+"$root/cmake/require.sh" jdk maven
 mkdir -p "$2"
 stage=$(realpath -- "$2")
 resources=$stage/resources

@@ -5,8 +5,6 @@ They are the classes of tables/*.txt, and a copy of each handwritten class with
 the members that the tables add to it. tables/README.md describes the tables.
 """
 
-from __future__ import annotations
-
 import itertools
 import re
 import sys

@@ -42,5 +42,5 @@ printf '  %-50s %d functions\n' 'liblissom-rocksdb.so.1 runs, and shows' "$(wc -
 [[ $(shown_by "$build/src/python/lissom/_core.abi3.so") == PyInit__core ]] ||
   fail "the Python module shows more than its entry"
 # pip builds the last commit, not the files.
-"$source/tests/packaging/wheel.sh" "$scratch/venv" /usr/bin/python3 "git+file://$source"
+"$source/tests/packaging/wheel.sh" "$scratch/venv" python3 "git+file://$source" --with-program
 rm -rf "$scratch"

@@ -17,7 +17,7 @@ declare -A module=([consumer]=lissom [cluster_consumer]=lissom-cluster
 declare -A expected=([consumer]='stoat otter sequence 2, 1 table'
   [cluster_consumer]='otter eats urchins'
   [testing_consumer]='failed sync, synced only: otter kept, stoat lost')
-# With libstdc++ 15 or later, Debian's Abseil reaches a #warning in <ciso646>.
+# Debian's Abseil reaches a #warning in <ciso646>.
 strict='-Wall -Wextra -Wpedantic -Werror -Wno-cpp'
 
 fail() {

@@ -2,7 +2,9 @@
 # Installs the Python package into a new virtual environment, without an index, and runs
 # the manual's examples and the package's tests there.
 #
-#   wheel.sh SCRATCH PYTHON WHEEL_OR_URL
+#   wheel.sh SCRATCH PYTHON WHEEL_OR_URL [--with-program]
+#
+# With the flag, the package must also install the program `lissom`.
 set -euo pipefail
 tests=$(cd "$(dirname -- "${BASH_SOURCE[0]}")/../src/python" && pwd)
 scratch=$1
@@ -15,6 +17,13 @@ for test in manual_test package_test misuse_test; do
   env -u PYTHONPATH "$scratch/bin/python" -B "$tests/$test.py" >"$scratch/log" 2>&1 ||
     { cat "$scratch/log" >&2; exit 1; }
 done
+
+if [[ ${4:-} == --with-program ]]; then
+  "$scratch/bin/python" -c 'import lissom, sys; lissom.open(sys.argv[1], create=True)["otter"] = "fish"' "$scratch/db"
+  "$scratch/bin/lissom" verify "$scratch/db" >/dev/null
+  [[ $("$scratch/bin/lissom" get "$scratch/db" otter) == fish ]] ||
+    { echo "wheel: the program lissom does not read what Python has written" >&2; exit 1; }
+fi
 
 # A wheel for all systems brings each library that not every system has, and its licence.
 if [[ $package == *manylinux* ]]; then

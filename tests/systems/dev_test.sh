@@ -1,19 +1,23 @@
 #!/usr/bin/env bash
 # What ./dev asks of CMake, and what it says, on a system that has neither apt nor ninja.
-# CMake is a script here that records its arguments. missing.sh uses the real one.
+# CMake, pip and npm are scripts here that record their arguments. missing.sh and old_tools.sh
+# use real tools.
 set -euo pipefail
 
 root=$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/bin" "$work/cmake" "$work/benchmarks" "$work/.ci"
-for file in dev cmake/packages.txt benchmarks/verbs.sh .ci/lint.sh; do cp "$root/$file" "$work/$file"; done
-for program in cat dirname grep ln mkdir readlink rm; do
+for file in dev cmake/{packages.txt,require.sh} benchmarks/verbs.sh .ci/lint.sh; do
+  cp "$root/$file" "$work/$file"
+done
+for program in cat dirname grep mkdir mv readlink; do
   ln -s "$(type -P "$program")" "$work/bin"
 done
 ln -s "$(type -P true)" "$work/bin/ctest"
 cat >"$work/bin/cmake" <<TEXT
 #!$BASH
+[[ \$1 != --version ]] || { echo "cmake version \${CMAKE:-4.4.0}" && exit; }
 echo "cmake \$*" >>"$work/seen"
 if [[ \$1 == --preset ]]; then
   mkdir -p "build/\$2"
@@ -21,6 +25,18 @@ if [[ \$1 == --preset ]]; then
 fi
 TEXT
 chmod +x "$work/bin/cmake"
+
+fake() { printf '#!%s\n%s\n' "$BASH" "$2" >"$work/$1" && chmod +x "$work/$1"; }
+mkdir -p "$work/build/tools/bin"
+# shellcheck disable=SC2016  # The fakes expand these.
+{
+  fake bin/c++ '[[ $1 == --version ]] && echo "${BANNER:-c++ (GCC)}" || echo "${COMPILER:-16}"'
+  fake bin/python3 'echo "Python ${PYTHON:-3.15.0}"'
+  fake bin/node 'echo "v${NODE:-26.0.0}"'
+  fake bin/npm 'echo "npm $*" >>seen'
+  fake build/tools/bin/pip 'echo "pip $*" >>seen; exit "${PIP_STATUS:-0}"'
+}
+ln -s c++ "$work/bin/g++"
 
 # dev STATUS [NAME=VALUE...] -- ARGUMENT...: leaves its output and CMake's arguments in `seen`.
 dev() {
@@ -50,6 +66,40 @@ shows libabsl-dev
 shows "-G Unix Makefiles"
 lacks LISSOM_WERROR
 shows "cmake --build build/release"
+
+# An old tool stops a verb that needs it, before anything is installed or configured.
+needs() { [[ $(<"$work/seen") == "lissom needs $1 or later, but "* ]] || fail "it does not ask for $1"; }
+dev 1 COMPILER=15.3.0 -- build
+needs "GCC 16"
+dev 1 COMPILER=21.1.0 "BANNER=Debian clang version" -- build
+needs "clang 22"
+dev 0 COMPILER=22.1.0 "BANNER=Debian clang version" -- build
+dev 1 CMAKE=4.3.9 -- build
+needs "CMake 4.4"
+dev 0 CMAKE=4.10.0 COMPILER=17 PYTHON=3.9.0 NODE=18.0.0 -- build
+dev 0 CMAKE=5.0.0 -- build
+dev 1 PYTHON=3.9.0 -- test
+needs "Python 3.15"
+dev 1 NODE=24.1.0 -- test
+needs "Node.js 26"
+dev 1 -- java
+needs "JDK 25"
+
+# A library is installed once, and again after a failure or a change of its version.
+dev 1 PIP_STATUS=1 -- test
+dev 0 -- test
+shows " matplotlib=="
+shows " redis@"
+dev 0 -- test
+lacks "pip install"
+lacks "npm install"
+sed 's/matplotlib==/&0./' "$root/cmake/packages.txt" >"$work/cmake/packages.txt"
+dev 0 -- test
+shows " matplotlib==0."
+lacks " jinja2=="
+cp "$root/cmake/packages.txt" "$work/cmake"
+dev 0 -- test
+shows " matplotlib=="
 
 dev 0 -- test
 shows "--preset test "
@@ -108,5 +158,5 @@ shows "-G Unix Makefiles"
 
 rm "$work/bin/cmake"
 dev 1 -- build
-shows "CMake is missing"
+shows "needs CMake 4.4 or later, but none was found"
 echo "passed"

@@ -49,8 +49,18 @@ configure 1 "${release[@]}" -DCMAKE_DISABLE_FIND_PACKAGE_{absl,zstd}=ON
 for package in libabsl-dev libzstd-dev libedit-dev libprotobuf-dev; do shows "$package"; done
 lacks libxxhash-dev
 
+# As pip configures it: the wheel has the program only if its libraries are there.
+wheel=(-UCMAKE_DISABLE_FIND_PACKAGE_{absl,zstd} -DLISSOM_BUILD_TOOLS=AUTO)
+hide libedit
+configure 0 "${release[@]}" "${wheel[@]}"
+shows libedit-dev
+leaves_out lissom_cli
+hide
+configure 0 "${release[@]}" "${wheel[@]}"
+builds lissom_cli
+
 hide protobuf-lite
-configure 0 "${release[@]}" -UCMAKE_DISABLE_FIND_PACKAGE_{absl,zstd}
+configure 0 "${release[@]}"
 shows "lissomd and lissom::cluster are not built"
 shows libprotobuf-dev
 builds lissom

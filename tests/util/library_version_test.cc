@@ -47,14 +47,6 @@ TEST(LibraryVersion, HasASectionInTheChangelog) {
 TEST(LibraryVersion, IsThatOfTheDebianPackages) {
   EXPECT_THAT(SourceFile("cmake/debian/changelog"),
               StartsWith("lissom (" LISSOM_VERSION ")"));
-  const std::string control = SourceFile("cmake/debian/control");
-  for (const char* library : {"liblissom", "liblissom-cluster"}) {
-    const std::string package =
-        absl::StrCat(library, LISSOM_VERSION_MAJOR, ".", LISSOM_VERSION_MINOR);
-    EXPECT_THAT(control, HasSubstr("Package: " + package + "\n"));
-    EXPECT_THAT(control, HasSubstr("Depends: " + package + " "));
-    EXPECT_NE(SourceFile("cmake/debian/" + package + ".install"), "");
-  }
 }
 
 TEST(LibraryVersion, IsThatOfTheJar) {

@@ -165,8 +165,7 @@ class ReaderWriter(Reader, _core.Writer, _MutableMapping):
                 return key, value
         raise KeyError("there is no key")
 
-    def setdefault(  # type: ignore[override]
-            self, key: Data, default: Data | int) -> bytes:
+    def setdefault(self, key: Data, default: Data | int) -> bytes:
         """Sets a key to `default` if it is missing, and returns its value."""
         value = self._read_to_change(key)
         if value is not None:

@@ -12,13 +12,12 @@ import sys
 import threading
 import time
 import uuid
-from typing import Callable, TypeVar
+from typing import Callable
 
 import redis
 from redis import exceptions
 
 Client = redis.Redis | redis.RedisCluster
-Result = TypeVar("Result")
 
 IS_CLUSTER = sys.argv[1] == "cluster"
 HOST = sys.argv[2]
@@ -31,7 +30,7 @@ def expect(actual: object, wanted: object) -> None:
         raise AssertionError(f"{actual!r:.200} is not {wanted!r:.200}")
 
 
-def retry(call: Callable[[], Result]) -> Result:
+def retry[Result](call: Callable[[], Result]) -> Result:
     """Repeats a call after the errors that a slow or killed server causes."""
     end = time.monotonic() + 120
     while True:

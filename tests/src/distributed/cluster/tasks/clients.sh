@@ -1,8 +1,9 @@
 #!/bin/bash
-# Debian's redis-py and node-redis work with one server and with three, also in their
-# cluster modes. The checks are in clients.py and clients.js.
+# redis-py and node-redis work with one server and with three, also in their cluster modes.
+# The checks are in clients.py and clients.js. `./dev install test` installs both libraries.
 # shellcheck source=tests/src/distributed/cluster/tasks/lib.sh
 source "$(dirname -- "${BASH_SOURCE[0]}")/lib.sh"
+tools=$source_dir/build/tools
 
 # check MODE N... runs both clients with these servers. If there are several, clients.py
 # ends by killing one.
@@ -10,9 +11,9 @@ check() {
   local mode=$1 n programs=$source_dir/tests/src/distributed/cluster/tasks
   local -a servers=()
   for n in "${@:2}"; do servers+=("710$n:${pid_of[$n]}"); done
-  NODE_PATH=/usr/share/nodejs node "$programs/clients.js" "$mode" "$host" "710$2" ||
+  NODE_PATH=$tools/node_modules node "$programs/clients.js" "$mode" "$host" "710$2" ||
     fail "node-redis failed in $mode mode"
-  /usr/bin/python3 "$programs/clients.py" "$mode" "$host" "${servers[@]}" ||
+  "$tools/bin/python3" "$programs/clients.py" "$mode" "$host" "${servers[@]}" ||
     fail "redis-py failed in $mode mode"
 }
 
