@@ -30,7 +30,7 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
-      - uses: ./.github/actions/java
+      - uses: ./.github/actions/toolchains
       # It also has the runs of clang-tidy that have passed.
       - uses: actions/cache@v5
         with:

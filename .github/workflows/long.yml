@@ -38,15 +38,12 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates curl git
+          apt-get install -y --no-install-recommends ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0  # The stage "releases" builds earlier commits.
-      - if: contains(fromJSON('["jar", "packages", "systems", "wheels", "workflows"]'), matrix.stage)
-        uses: mamba-org/setup-micromamba@v3
-      - if: matrix.stage == 'jar' || matrix.stage == 'java'
-        uses: ./.github/actions/java
+      - uses: ./.github/actions/toolchains
       - if: matrix.stage == 'languages'
         uses: actions/setup-go@v6
         with:

@@ -21,6 +21,6 @@ jobs:
       - uses: actions/checkout@v5
       - uses: actions/setup-python@v6
         with:
-          python-version: '3.13'
+          python-version: '3.15'
       - run: brew install cmake ninja pkgconf abseil zstd xxhash cli11 nlohmann-json googletest
       - run: tests/systems/on_mac.sh

@@ -21,10 +21,10 @@ jobs:
       - name: Install git
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends bzip2 ca-certificates git
+          apt-get install -y --no-install-recommends ca-certificates git
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v5
-      - uses: mamba-org/setup-micromamba@v3
+      - uses: ./.github/actions/toolchains
       - run: ./dev install build bindings wheels
       - run: cmake/cross/wheels.sh build/long/cross
       - name: Compare the version with the tag
@@ -36,7 +36,6 @@ jobs:
           name: dist
           path: build/long/cross/dist
           if-no-files-found: error
-      - uses: ./.github/actions/java
       - run: .ci/long jar
         env:
           LISSOM_URL: ${{ github.server_url }}/${{ github.repository }}

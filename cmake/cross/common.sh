@@ -7,7 +7,7 @@ tools=$work/wheel-tools
 
 install_tools() {
   [[ ! -f $tools/complete ]] || return 0
-  micromamba create --yes --quiet --prefix "$tools" --override-channels -c conda-forge python=3.11 patchelf
+  micromamba create --yes --quiet --prefix "$tools" --override-channels -c conda-forge python=3.15 patchelf
   touch "$tools/complete"
 }
 

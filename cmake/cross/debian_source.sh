@@ -4,6 +4,8 @@
 #
 #   debian_source.sh DIRECTORY PACKAGE...
 #
+# LISSOM_DEBIAN_RELEASE names another release, such as sid, for a package that Debian 12 lacks.
+#
 # It runs on Debian 12 and needs dpkg-dev. It uses the mirrors that apt knows, with lists of
 # its own, so the machine stays as it is. apt checks the signatures.
 set -euo pipefail
@@ -27,6 +29,8 @@ update_lists() {
     echo "$0: apt has no lists of Debian 12 (bookworm). Run apt-get update on such a system." >&2
     exit 1
   fi
+  [[ -z ${LISSOM_DEBIAN_RELEASE:-} ]] ||
+    sed -i "/ bookworm-security /d; s/ bookworm / $LISSOM_DEBIAN_RELEASE /" "$state/sources.list"
   # The hooks of an update work on the machine's own cache.
   printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
   "${apt[@]}" update

@@ -5,16 +5,17 @@
 #
 #   prepare.sh TARGET WORKDIR
 #
-#   manylinux-x86_64, manylinux-aarch64   glibc 2.28, with conda-forge's g++
-#   musl-x86_64                           musl 1.2, with zig
-#   macos-arm64                           macOS 13, with zig
-#   host                                  this system, with its own compiler
+#   manylinux-x86_64    glibc 2.28, with conda-forge's GCC 16
+#   manylinux-aarch64   glibc 2.28, with clang 22 and the C++ library of conda-forge's GCC 16
+#   musl-x86_64         musl 1.2, with zig
+#   macos-arm64         macOS 13, with zig
+#   host                this system, with its own compiler
 #
 # WORKDIR/TARGET then has toolchain.cmake for `cmake --toolchain`, the tools in bin, and the
 # libraries in prefix, with their licences in prefix/licenses. Targets can share a WORKDIR.
 #
-# It runs on Debian 12 for x86-64. It needs cmake, ninja-build and dpkg-dev; micromamba for
-# g++, and python3-venv for zig.
+# It runs on Debian 12 for x86-64. It needs CMake, ninja-build and dpkg-dev; micromamba for
+# glibc, clang-22 for arm64, and Python for zig.
 #
 #   LISSOM_JOBS          as in ./dev
 #   LISSOM_CROSS_FLAGS   the optimisation of the libraries (default: -O2)
@@ -27,8 +28,8 @@ usage() {
 
 (($# == 2)) || usage
 case $1 in
-  manylinux-x86_64) system=Linux compiler=(use_gcc linux-64) ;;
-  manylinux-aarch64) system=Linux compiler=(use_gcc linux-aarch64) ;;
+  manylinux-x86_64) system=Linux compiler=(use_gcc) ;;
+  manylinux-aarch64) system=Linux compiler=(use_clang) ;;
   musl-x86_64) system=Linux compiler=(use_zig x86_64-linux-musl) ;;
   macos-arm64) system=Darwin compiler=(use_zig aarch64-macos.13.0) ;;
   host) system=Linux compiler=(use_host) ;;
@@ -37,6 +38,7 @@ esac
 here=$(dirname -- "$(realpath -- "$0")")
 target=$1
 processor=${target#*-}
+triple=$processor-conda-linux-gnu
 work=$(realpath -m -- "$2")
 home=$work/$target
 prefix=$home/prefix
@@ -62,16 +64,30 @@ use_host() {
   for name in cc c++ ar ranlib; do ln -sf "$(command -v $name)" "$home/bin"; done
 }
 
-use_gcc() {  # use_gcc PLATFORM_OF_CONDA
+install_gcc() {  # install_gcc PACKAGE...
   local name
-  if [[ ! -f $home/gcc/complete ]]; then
-    micromamba create --yes --quiet --prefix "$home/gcc" --override-channels -c conda-forge \
-      "gxx_impl_$1=14" "sysroot_$1=2.28"
-    touch "$home/gcc/complete"
+  if [[ ! -f $home/gcc/complete || $(<"$home/gcc/complete") != "$*" ]]; then
+    rm -rf "$home/gcc"
+    micromamba create --yes --quiet --prefix "$home/gcc" --override-channels -c conda-forge "$@"
+    echo "$*" >"$home/gcc/complete"
   fi
-  for name in cc c++ ar ranlib strip; do
-    tool $name "$home/gcc/bin/$processor-conda-linux-gnu-$name"
-  done
+  for name in ar ranlib strip; do tool $name "$home/gcc/bin/$triple-$name"; done
+}
+
+use_gcc() {
+  local name
+  install_gcc gxx_impl_linux-64=16 sysroot_linux-64=2.28
+  for name in cc c++; do tool $name "$home/gcc/bin/$triple-$name"; done
+}
+
+# One clang compiles for every processor, so only GCC's libraries and a linker are installed.
+use_clang() {
+  install_gcc {libgcc,libstdcxx}-devel_linux-aarch64=16 binutils_impl_linux-aarch64 sysroot_linux-aarch64=2.28
+  local options=("--target=$triple" "--sysroot=$home/gcc/$triple/sysroot" --start-no-unused-arguments
+    "--gcc-install-dir=$(echo "$home/gcc/lib/gcc/$triple"/16*)" "--ld-path=$home/gcc/bin/$triple-ld"
+    --end-no-unused-arguments)
+  tool cc clang-22 "${options[@]}"
+  tool c++ clang++-22 "${options[@]}"
 }
 
 use_zig() {  # use_zig TRIPLE

@@ -34,7 +34,7 @@ build_wheel() {  # build_wheel TARGET
   # One set of Python's headers serves all targets. The stable ABI depends only on the sizes
   # of C's types and on the byte order, which they share.
   build_binding "$1" "$source" "$build" lissom_python -DLISSOM_BUILD_PYTHON=ON -DLISSOM_PYTHON_DIR=. \
-    -DPython3_INCLUDE_DIR="$tools/include/python3.11"
+    -DPython3_INCLUDE_DIR="$tools/include/python3.15"
   cmake --install "$build" --prefix "$build/installed" --component python >/dev/null
   finish_library "$1" "$module"
   rm -f "$dist"/lissom-*-"${platform_tag[$1]}.whl"

@@ -70,7 +70,7 @@ for target; do
     sdist)
       [[ $(tar -xOf "$work"/dist/lissom-*.tar.gz --wildcards '*/PKG-INFO') == "Metadata-Version: 2."[2-9]* ]] ||
         fail "an sdist needs metadata of version 2.2 or later"
-      "$here/wheel.sh" "$scratch" /usr/bin/python3 "$work"/dist/lissom-*.tar.gz
+      "$here/wheel.sh" "$scratch" python3 "$work"/dist/lissom-*.tar.gz --with-program
       ;;
     *) fail "there is no target $target" ;;
   esac

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Runs every command of README.md as written, in one shell of a fresh Debian 12 that has only
-# the files of the last commit. Then it runs the README's Python program there.
+# Runs every command of README.md as written, in one shell of a fresh Debian 12 that has only the
+# toolchains and the files of the last commit. Then it runs the README's Python program there.
 #
-#   readme.sh WORKDIR    needs root and debootstrap; LISSOM_MIRROR names another mirror
+#   readme.sh WORKDIR    needs root, debootstrap and micromamba; LISSOM_MIRROR names another mirror
 #   readme.sh --list     only prints the commands
 #
 # No other process sees the mounts, so WORKDIR can be removed at any time.
@@ -40,7 +40,10 @@ unshare --mount debootstrap --variant=minbase bookworm "$system" ${LISSOM_MIRROR
 find "$system/var/lib/apt/lists" -type f -delete
 printf '#!/bin/sh\nexit 101\n' >"$system/usr/sbin/policy-rc.d"
 chmod +x "$system/usr/sbin/policy-rc.d"
+"$root/.ci/install-toolchains" "$system"
+# pip and npm reach their registries in the same way as on this machine.
 cp /etc/hosts "$system/etc"
+cp /etc/ssl/certs/ca-certificates.crt "$system/root/trusted.crt"
 git -C "$root" archive HEAD | tar -x -C "$system/lissom"
 blocks python >"$system/root/program.py"
 cat >"$system/root/session.sh" <<'END'
@@ -57,7 +60,8 @@ unshare --mount bash -euc '
   mount -t proc proc "$1/proc"
   mount --rbind /sys "$1/sys"
   mount --rbind /dev "$1/dev"
-  exec chroot "$1" env -i HOME=/root PATH=/usr/sbin:/usr/bin bash /root/session.sh "${@:2}"
+  exec chroot "$1" env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin \
+    {PIP_CERT,NODE_EXTRA_CA_CERTS}=/root/trusted.crt bash /root/session.sh "${@:2}"
 ' inside "$system" "${commands[@]}" "python3 /root/program.py" </dev/null ||
   fail "the last command has failed; $system is as it left it"
 rm -rf --one-file-system "$system"

@@ -13,7 +13,7 @@ sysroot=$work/$target/gcc/${target#*-}-conda-linux-gnu/sysroot
 
 from_conda() {  # from_conda PLATFORM
   CONDA_OVERRIDE_GLIBC=2.28 micromamba create --yes --quiet --no-pyc --prefix "$prefix" \
-    --override-channels -c conda-forge --platform "$1" 'python>=3.11' python-gil
+    --override-channels -c conda-forge --platform "$1" 'python=3.15=*_cp315'
 }
 
 # Unlike a RUNPATH, the RPATH of a program also applies to the modules that it loads.
@@ -57,8 +57,8 @@ END
   export CC=$prefix/gcc CFLAGS="-O0 -g0 -fPIC" PKG_CONFIG_LIBDIR=$prefix/lib/pkgconfig
   compile zlib --static
   compile libffi --disable-shared --disable-docs
-  compile python3.11
-  ln -s python3.11 "$python"
+  LISSOM_DEBIAN_RELEASE=sid compile python3.15
+  ln -s python3.15 "$python"
 }
 
 [[ ! -f $prefix/complete ]] || exit 0

@@ -12,67 +12,38 @@
 # pages, qemu reports their size and aligns mappings to it, but it still accepts calls
 # with addresses that are only multiples of 4 KiB.
 #
-# It needs the packages g++-aarch64-linux-gnu and qemu-user. It downloads the libraries
-# for arm64 into WORKDIR from the sources that apt knows, and installs nothing.
+# It needs what cmake/cross/prepare.sh needs, and the packages googletest and qemu-user. It
+# uses the compiler and the libraries of the wheel for arm64.
 #
 #   LISSOM_JOBS, LISSOM_SCALE   as in ./dev
 #   LISSOM_ARM64_FLAGS          the optimisation (default: -O2)
 set -euo pipefail
-
-fail() {
-  echo "arm64.sh: $*" >&2
-  exit 1
-}
+# shellcheck source=tests/systems/common.sh
+source "$(dirname -- "$0")/common.sh"
 
 [[ $# == 2 ]] || fail "usage: arm64.sh WORKDIR NATIVE_LISSOM_CLI"
 [[ -x $2 ]] || fail "$2 is not a program"
-for program in aarch64-linux-gnu-g++ qemu-aarch64; do
-  command -v $program >/dev/null ||
-    fail "$program is missing: install g++-aarch64-linux-gnu and qemu-user"
-done
-here=$(dirname "$(realpath "$0")")
+command -v qemu-aarch64 >/dev/null || fail "qemu-aarch64 is missing: install qemu-user"
 work=$(realpath -m "$1")
 native_cli=$(realpath "$2")
-root=$work/root
+home=$work/manylinux-aarch64
+sysroot=$home/gcc/aarch64-conda-linux-gnu/sysroot
 build=$work/build
-jobs=${LISSOM_JOBS:-$(nproc)}
 
-step() { echo "== $* (after $SECONDS s)"; }
-
-# Unpacks the arm64 libraries into $root. apt gets lists, a cache and an empty set of
-# installed packages of its own, so the packages of this machine stay as they are.
-make_root() {
-  local packages=(libc6-dev libabsl-dev libzstd-dev libxxhash-dev libcli11-dev
-    nlohmann-json3-dev libedit-dev libgtest-dev libgmock-dev)
-  if [[ -f $root/packages && $(<"$root/packages") == "${packages[*]}" ]]; then return; fi
-  local state=$work/apt
-  rm -rf "$state" "$root"
-  mkdir -p "$state/lists/partial" "$state/cache/archives/partial" "$root"
-  touch "$state/status"
-  # The hooks of an update work on the machine's own cache.
-  printf '#clear APT::Update::%s;\n' Pre-Invoke Post-Invoke Post-Invoke-Success >"$state/apt.conf"
-  local apt=(apt-get -qq -c "$state/apt.conf"
-    -o APT::Architecture=arm64 -o APT::Architectures=arm64 -o "APT::Sandbox::User=$(id -un)"
-    -o "Dir::State=$state" -o "Dir::State::status=$state/status" -o "Dir::Cache=$state/cache")
-  "${apt[@]}" update
-  "${apt[@]}" install --yes --download-only --no-install-recommends "${packages[@]}"
-  local package link
-  for package in "$state"/cache/archives/*.deb; do dpkg-deb --extract "$package" "$root"; done
-  # An absolute link would lead out of the directory.
-  find "$root" -type l -lname '/*' -print0 | while IFS= read -r -d '' link; do
-    ln -sfnr "$root$(readlink "$link")" "$link"
-  done
-  echo "${packages[*]}" >"$root/packages"
+prepare() {
+  "$root/cmake/cross/prepare.sh" manylinux-aarch64 "$work"
+  install_googletest "$home"
+  install_cli_headers "$home/prefix"
+  install_libedit_stub "$home"
 }
 
-compile() {
-  cmake -S "$here/../.." -B "$build" -G Ninja --log-level=WARNING \
-    --toolchain "$here/arm64.cmake" -DARM64_ROOT="$root" \
+build_programs() {
+  cmake -S "$root" -B "$build" -G Ninja --log-level=WARNING --toolchain "$home/toolchain.cmake" \
+    -DCMAKE_CROSSCOMPILING_EMULATOR="qemu-aarch64;-L;$sysroot" \
+    -DCMAKE_EXE_LINKER_FLAGS="-static-libstdc++ -static-libgcc" \
     -DCMAKE_BUILD_TYPE=RelWithDebInfo -DCMAKE_CXX_FLAGS_RELWITHDEBINFO="${LISSOM_ARM64_FLAGS:--O2}" \
-    -DLISSOM_CHECKS=ON -DLISSOM_WERROR=ON -DLISSOM_INSTALL=OFF \
-    -DLISSOM_BUILD_BENCHMARKS=OFF -DLISSOM_BUILD_EXAMPLES=OFF
-  cmake --build "$build" -j "$jobs" --target tests/util/all tests/table/all \
-    engine_model_test engine_released_data_test lissom_cli
+    -DLISSOM_{CHECKS,WERROR}=ON -DLISSOM_{MOLD,INSTALL,BUILD_BENCHMARKS,BUILD_EXAMPLES}=OFF
+  compile tests/util/all tests/table/all engine_model_test engine_released_data_test lissom_cli
 }
 
 # --- Tests ---------------------------------------------------------------------------
@@ -89,19 +60,19 @@ run_tests() {
 
 # Prints the size of a page, as a program under the emulator sees it.
 page_bytes() {
-  qemu-aarch64 -L "$root" -E LD_SHOW_AUXV=1 "$build/src/tools/cli/lissom" --version |
+  qemu-aarch64 -L "$sysroot" -E LD_SHOW_AUXV=1 "$build/src/tools/cli/lissom" --version |
     awk '$1 == "AT_PAGESZ:" { print $2 }'
 }
 
 # The program of ctest would have all tests of its folder, so this one has only its file.
 run_engine_test() {
-  qemu-aarch64 -L "$root" "$build/tests/engine/engine_$1" --gtest_brief=1
+  qemu-aarch64 -L "$sysroot" "$build/tests/engine/engine_$1" --gtest_brief=1
 }
 
 # --- Databases that change the processor ---------------------------------------------
 
 native() { "$native_cli" "$@"; }
-arm64() { qemu-aarch64 -L "$root" "$build/src/tools/cli/lissom" "$@"; }
+arm64() { qemu-aarch64 -L "$sysroot" "$build/src/tools/cli/lissom" "$@"; }
 
 # records FIRST STEP VERSION prints keys and values in the order of the keys. They have
 # bytes above 127, because char is signed on x86 and unsigned on arm64. Each 50th value is
@@ -189,9 +160,9 @@ exchange_all() (
 )
 
 step "libraries for arm64"
-make_root
+prepare
 step "build"
-compile
+build_programs
 step "tests with pages of 4 KiB"
 run_tests '^(util|table)/'
 run_engine_test model_test

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# What portable.sh, musl.sh, macos.sh and on_mac.sh share. They set $build, their build
-# directory. It must work with bash 3.2, which macOS has.
+# What the scripts for other systems share. They set $build, their build directory. It must
+# work with bash 3.2, which macOS has.
 
 root=$(realpath -- "$(dirname -- "${BASH_SOURCE[0]}")/../..")
 jobs=${LISSOM_JOBS:-$(nproc)}
@@ -31,6 +31,13 @@ install_cli_headers() {
   cp -a /usr/share/cmake/{CLI11,nlohmann_json} "$1/share/cmake"
   printf '%s\n' 'Name: libedit' 'Description: Edits lines' 'Version: 3' "Libs: -L$1/lib -ledit" \
     >"$1/lib/pkgconfig/libedit.pc"
+}
+
+# install_libedit_stub DIRECTORY: only `lissom shell` on a terminal calls libedit, which is not tried.
+install_libedit_stub() {
+  printf 'void %s(void) { __builtin_trap(); }\n' add_history readline using_history >"$1/edit.c"
+  "$1/bin/cc" -fPIC -c "$1/edit.c" -o "$1/edit.o"
+  "$1/bin/ar" rcs "$1/prefix/lib/libedit.a" "$1/edit.o"
 }
 
 # try_programs C_COMPILER...: the command line and a program with RocksDB's C functions each

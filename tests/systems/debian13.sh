@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Runs build.sh in a Debian 13, with the packages that cmake/packages.txt names.
+# Runs build.sh in a Debian 13, with the current toolchains and the packages that
+# cmake/packages.txt names.
 #
 #   debian13.sh WORKDIR [CMAKE_ARGUMENT...]
 #
-# It needs root and debootstrap, and makes WORKDIR/root unless that is there. LISSOM_MIRROR
-# names another mirror than debootstrap's own. The checkout is mounted read-only, and no
-# other process sees the mounts, so WORKDIR can be removed at any time.
+# It needs root, debootstrap and micromamba, and makes WORKDIR/root unless that is there.
+# LISSOM_MIRROR names another mirror than debootstrap's own. The checkout is mounted read-only,
+# and no other process sees the mounts, so WORKDIR can be removed at any time.
 set -euo pipefail
 
 if (($# == 0)); then
@@ -25,6 +26,7 @@ if [[ ! -f $system/complete ]]; then
   mkdir -p "$system"
   debootstrap --variant=minbase trixie "$system" ${LISSOM_MIRROR:+"$LISSOM_MIRROR"} >"$system.log" ||
     { tail "$system.log" >&2 && exit 1; }
+  "$source/.ci/install-toolchains" "$system"
   touch "$system/complete"
 fi
 
@@ -35,11 +37,11 @@ inside() {
     mount --bind -o ro "$1" "$2/lissom"
     mount -t proc proc "$2/proc"
     mount --rbind /dev "$2/dev"
-    exec chroot "$2" env -u TMPDIR -u CXX -u CCACHE_DIR HOME=/root PATH=/usr/sbin:/usr/bin "${@:3}"
+    exec chroot "$2" env -u TMPDIR -u CXX -u CCACHE_DIR HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin "${@:3}"
   ' inside "$source" "$system" "$@"
 }
 
-read -r -a packages < <(sed -nE 's/^(build|cluster)://p' "$source/cmake/packages.txt" | xargs)
+read -r -a packages < <(sed -nE 's/ have:\S+//g; s/^(build|cluster)://p' "$source/cmake/packages.txt" | xargs)
 packages+=(libgtest-dev libgmock-dev mold)
 inside apt-get -qq update
 inside apt-get -qq install -y --no-install-recommends "${packages[@]}" >>"$system.log"

@@ -34,10 +34,7 @@ END
 
 # Their configuration is that of Linux, but all types that the module uses have the same sizes.
 install_python_headers() {
-  local python
-  python=$(/usr/bin/python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')
-  cp -aT "$python" "$prefix/include/python"
-  cp -a "/usr/include/x86_64-linux-gnu/${python##*/}/pyconfig.h" "$prefix/include/python"
+  cp -aT "$(python3 -c 'import sysconfig; print(sysconfig.get_path("include"))')" "$prefix/include/python"
 }
 
 check_binary() {  # check_binary FILE KIND

@@ -22,10 +22,7 @@ step "the compiler and the libraries"
 "$root/cmake/cross/prepare.sh" musl-x86_64 "$1"
 install_googletest "$home"
 install_cli_headers "$home/prefix"
-# Debian has no libedit for musl. Only `lissom shell` on a terminal calls it, which is not tried.
-printf 'void %s(void) { __builtin_trap(); }\n' add_history readline using_history >"$home/edit.c"
-"$home/bin/cc" -fPIC -c "$home/edit.c" -o "$home/edit.o"
-"$home/bin/ar" rcs "$home/prefix/lib/libedit.a" "$home/edit.o"
+install_libedit_stub "$home"
 
 # musl gives a thread a stack of only 128 KiB. zig would raise that, and hide an overflow.
 cmake -S "$root" -B "$build" -G Ninja --log-level=WARNING --toolchain "$home/toolchain.cmake" \

@@ -4,7 +4,7 @@
 #
 #   tests/systems/on_mac.sh
 #
-# It needs the packages of docs/systems.md, googletest, and Python 3.11 or later.
+# docs/systems.md names the packages that it needs.
 #
 #   LISSOM_JOBS, LISSOM_SCALE   as in ./dev
 set -euo pipefail
