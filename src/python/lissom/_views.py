@@ -41,21 +41,21 @@ class Reader(_core.Reader, _Mapping):
     def keys(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None,
-            reverse: bool = False) -> _core.Scan[bytes]:
+            reverse: bool = False) -> "_core.Scan[bytes]":
         """Returns an iterator over keys; see `items`."""
         return self._scan(True, False, start, stop, prefix, reverse, False)
 
     def values(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None,
-            reverse: bool = False) -> _core.Scan[bytes]:
+            reverse: bool = False) -> "_core.Scan[bytes]":
         """Returns an iterator over values; see `items`."""
         return self._scan(False, True, start, stop, prefix, reverse, False)
 
     def items(  # type: ignore[override]
             self, start: Data | None = None, stop: Data | None = None, *,
             prefix: Data | None = None,
-            reverse: bool = False) -> _core.Scan[tuple[bytes, bytes]]:
+            reverse: bool = False) -> "_core.Scan[tuple[bytes, bytes]]":
         """Returns an iterator over the keys and values as they are now.
 
         It yields the keys from `start` up to but excluding `stop` that begin
@@ -92,7 +92,7 @@ class Reader(_core.Reader, _Mapping):
                 f"the value of {key!r} is not a counter")
         return int.from_bytes(value, "little", signed=True)
 
-    def _keys(self, reverse: bool = False) -> _core.Scan[bytes]:
+    def _keys(self, reverse: bool = False) -> "_core.Scan[bytes]":
         """Like `keys`, for internal use, because lissom.dbm overrides it."""
         return self._scan(True, False, None, None, None, reverse, False)
 
@@ -103,10 +103,10 @@ class Reader(_core.Reader, _Mapping):
             writer.delete_range(first, last)
             writer.delete(last)
 
-    def __iter__(self) -> _core.Scan[bytes]:
+    def __iter__(self) -> "_core.Scan[bytes]":
         return self._keys()
 
-    def __reversed__(self) -> _core.Scan[bytes]:
+    def __reversed__(self) -> "_core.Scan[bytes]":
         return self._keys(reverse=True)
 
     def __len__(self) -> int:
