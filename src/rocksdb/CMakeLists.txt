@@ -15,12 +15,14 @@ set_source_files_properties(${exported} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
 lissom_library(rocksdb_parts
   SRCS write/batch.cc write/batch_index.cc errors.cc
     read/iterator.cc read/iterator_layers.cc read/prefix_iterator.cc read/reads.cc
-    write/transaction.cc write/writes.cc options/callbacks.cc options/call_options.cc
+    write/transaction.cc write/extended_transaction.cc write/writes.cc
+    options/callbacks.cc options/call_options.cc
     timestamps/history.cc timestamps/pruning.cc timestamps/version_iterator.cc
     timestamps/version_options.cc timestamps/version_reads.cc timestamps/version_writes.cc
     open/database.cc cpp/calls.cc ${exported}
   COLD files/backups.cc files/feed.cc files/ingestion.cc
     files/family_export.cc files/family_import.cc files/table_ranges.cc
+    files/labeled_backups.cc files/live_copy.cc metrics/figures.cc
     metrics/event_relay.cc metrics/file_manager.cc metrics/listener.cc metrics/live_files.cc
     metrics/properties.cc metrics/statistic_names.cc metrics/statistic_numbers.cc
     metrics/statistics.cc metrics/totals.cc
@@ -29,7 +31,8 @@ lissom_library(rocksdb_parts
     open/directories.cc open/missing_operator.cc open/open.cc open/order_guard.cc
     open/ttl.cc open/upkeep.cc
     resources/memory.cc resources/resources.cc resources/threads.cc
-  DEPS lissom::db lissom::fake_file_systems absl::strings absl::str_format)
+  DEPS lissom::db lissom::fake_file_systems absl::flat_hash_set absl::strings
+    absl::str_format)
 target_include_directories(lissom_rocksdb_parts SYSTEM PUBLIC
   ${CMAKE_CURRENT_BINARY_DIR}/include ${PROJECT_BINARY_DIR})
 if(NOT LISSOM_BUILD_ROCKSDB)

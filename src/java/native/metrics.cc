@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "db/bindings.h"
 #include "src/java/native/fields.h"
+#include "src/rocksdb/files/live_copy.h"
 #include "src/rocksdb/metrics/live_files.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
@@ -70,26 +71,9 @@ Fields DescribeTables(rocksdb_t* database,
 
 // Returns the size of the manifest, and the names of all that a copy needs.
 Fields DescribeFiles(rocksdb_t* database, bool flushes) {
-  // Only a database that can write has saved options.
-  if (flushes && database->saved_options != nullptr) {
-    for (const auto& family : database->families.All()) {
-      c::Check(database->db->Flush({}, family->handle));
-    }
-  }
-  database->SettleSavedOptions();
-  const bindings::NamedFiles named =
-      c::Check(bindings::NamedFilesOf(*database->db));
-  std::vector<std::string> names = {"/CURRENT", named.manifest};
-  // Without a hold the logs may grow. If a copy of the newest has any write,
-  // the older ones were complete by then, so a copy in this order has no gap.
-  names.insert(names.end(), named.logs.rbegin(), named.logs.rend());
-  names.insert(names.end(), named.data_files.begin(), named.data_files.end());
-  constexpr const char* kSavedOptions = "/rocksdb-options";
-  if (c::Exists(*database->files, database->path + kSavedOptions)) {
-    names.emplace_back(kSavedOptions);
-  }
+  const c::FilesToCopy files = c::ListFilesToCopy(database, flushes);
   Fields fields;
-  AddFields(fields, named.manifest_bytes, names);
+  AddFields(fields, files.manifest_bytes, files.names);
   return fields;
 }
 

@@ -7,6 +7,7 @@
 
 #include "db/bindings.h"
 #include "src/java/native/arguments.h"
+#include "src/rocksdb/files/live_copy.h"
 #include "src/rocksdb/open/database.h"
 #include "src/rocksdb/open/directories.h"
 #include "src/rocksdb/written.h"
@@ -48,23 +49,6 @@ void CompactFamily(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                            static_cast<const unsigned char*>(flag)));
 }
 
-void PauseCompactions(rocksdb_t* db, bool pauses) {
-  if (db->saved_options == nullptr) return;  // It is read-only.
-  for (const auto& family : db->families.All()) {
-    const MutexLock lock(db->options_mu);
-    const auto changed = db->changed_options.find(family->handle.id());
-    const rocksdb_options_t& options = changed == db->changed_options.end()
-                                           ? family->options
-                                           : changed->second;
-    if (options.disable_auto_compactions != 0) continue;
-    const absl::Status status = db->db->SetOptions(
-        family->handle,
-        {{"disable_auto_compactions", pauses ? "true" : "false"}});
-    if (!c::HasKind(status, ErrorKind::kDroppedFamily)) c::Check(status);
-  }
-  if (pauses) c::Check(db->db->WaitForIdle());
-}
-
 void ChangeOptions(rocksdb_t* db, rocksdb_column_family_handle_t* family,
                    const std::vector<std::string>& names,
                    const std::vector<std::string>& values) {
@@ -97,7 +81,7 @@ void VerifyFiles(rocksdb_t* db) { c::Check(db->db->VerifyChecksums()); }
 const Natives kUpkeepNatives(
     "Upkeep",
     {Native<FlushFamilies>("flush"), Native<c::FlushWal>("flushWal"),
-     Native<CompactFamily>("compact"), Native<PauseCompactions>("pause"),
+     Native<CompactFamily>("compact"), Native<c::PauseCompactions>("pause"),
      Native<c::CancelAllBackgroundWork>("cancel"),
      Native<ChangeOptions>("setOptions"), Native<IngestFiles>("ingest"),
      Native<c::DisableFileDeletions>("holdFiles"),
