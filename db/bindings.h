@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "db/data_files/lone_table.h"
 #include "db/data_files/open_tables.h"
 #include "db/family/compression_step.h"
 #include "db/files/guarded_files.h"
@@ -34,6 +35,7 @@
 namespace lissom::bindings {
 
 using lissom::IsLostDirectory;
+using lissom::LoneTable;
 using lissom::ReadManifest;
 using lissom::ReadSavedOptions;
 

@@ -2,5 +2,5 @@
 lissom_library(data_files
   SRCS blob_file.cc blob_set.cc blob_windows.cc open_tables.cc table_file.cc
   COLD blob_format.cc blob_writer.cc ingest_mark.cc merge_cost.cc skip_samples.cc
-    table_check.cc view_ages.cc
+    lone_table.cc table_check.cc view_ages.cc
   DEPS lissom::wal lissom::filename lissom::table lissom::util)
