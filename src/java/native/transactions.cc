@@ -61,15 +61,18 @@ const Natives kTransactionNatives(
     "Transaction",
     {Native<NewJavaTransaction>("create"),
      Native<Delete<JavaTransaction>>("free"),
-     Native<c::UseSnapshot>("useSnapshot"), Native<c::ChangeInTransaction>("write"),
-     Native<c::LogInTransaction>("log"), Native<c::AddBatchToTransaction>("addBatch"),
+     Native<c::UseSnapshot>("useSnapshot"),
+     Native<c::ChangeInTransaction>("write"),
+     Native<c::LogInTransaction>("log"),
+     Native<c::AddBatchToTransaction>("addBatch"),
      Native<GetInTransaction>("lookUp"),
      Native<GetAllInTransaction>("lookUpAll"), Native<GetForUpdate>("lock"),
      Native<c::EndTransaction>("finish"), Native<c::SaveTransaction>("save"),
      Native<c::RevertTransaction>("revert"),
      Native<c::ChangeLockTimeout>("changeTimeout"),
      Native<c::CountChanges>("countChanges"),
-     Native<c::CountGuardedKeys>("countKeys"), Native<BatchOfTransaction>("batch"),
+     Native<c::CountGuardedKeys>("countKeys"),
+     Native<BatchOfTransaction>("batch"),
      Native<c::TransactionCreateIteratorCf>("createIterator")});
 
 }  // namespace

@@ -17,7 +17,8 @@ std::string MetadataPath(const LabeledBackups& backups, uint64_t id) {
   return backups.path + "/" + kMetadataPrefix + std::to_string(id);
 }
 
-void WriteMetadata(LabeledBackups& backups, uint64_t id, std::string_view text) {
+void WriteMetadata(LabeledBackups& backups, uint64_t id,
+                   std::string_view text) {
   FileSystem& files = *backups.files;
   const std::string temporary = MetadataPath(backups, id) + ".tmp";
   const auto file = Check(files.Create(temporary, {}));

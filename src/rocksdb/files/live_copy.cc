@@ -38,7 +38,7 @@ void PauseCompactions(rocksdb_t* db, bool pauses) {
     const rocksdb_options_t& options = changed == db->changed_options.end()
                                            ? family->options
                                            : changed->second;
-    if (options.disable_auto_compactions != 0) continue;
+    if (!CompactsAutomatically(options)) continue;
     const absl::Status status = db->db->SetOptions(
         family->handle,
         {{"disable_auto_compactions", pauses ? "true" : "false"}});

@@ -24,6 +24,7 @@ constexpr std::pair<std::string_view, int> kWords[] = {
     {"kCompactionStyleLevel", rocksdb_level_compaction},
     {"kCompactionStyleUniversal", rocksdb_universal_compaction},
     {"kCompactionStyleFIFO", rocksdb_fifo_compaction},
+    {"kCompactionStyleNone", kNoCompactionStyle},
 };
 
 // The words of each list stand for 0, 1, 2 and so on.

@@ -8,6 +8,8 @@
 
 namespace lissom::rocksdb_c {
 
+inline constexpr int kNoCompactionStyle = 3;  // The C header lacks it.
+
 // Returns the number that a word such as "true" or "kZSTD" stands for.
 std::optional<int> ValueOfWord(std::string_view word);
 // Returns the name that the C functions have for an option.

@@ -287,6 +287,10 @@ void AddObjects(const rocksdb_options_t& options,
 
 }  // namespace
 
+std::vector<Assignment> SplitOptions(const std::string& text) {
+  return FieldsOf(text);
+}
+
 size_t SizeOf(const Assignment& assignment) {
   return NumberOf<size_t>(assignment);
 }

@@ -18,6 +18,9 @@ size_t SizeOf(const Assignment& assignment);
 // Also throws for an unknown name.
 void AssignOption(const Assignment& assignment, rocksdb_options_t& options);
 
+// Splits an options string. Throws if its braces do not match.
+std::vector<Assignment> SplitOptions(const std::string& text);
+
 // Returns what makes default options into these, apart from callbacks and
 // shared objects such as a cache.
 std::vector<Assignment> AssignmentsOf(const rocksdb_options_t& options);

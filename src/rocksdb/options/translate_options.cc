@@ -11,6 +11,7 @@
 #include "src/rocksdb/environment.h"
 #include "src/rocksdb/errors.h"
 #include "src/rocksdb/open/directories.h"
+#include "src/rocksdb/options/option_words.h"
 #include "src/rocksdb/options/options_text.h"
 #include "src/rocksdb/resources/memory.h"
 #include "src/rocksdb/timestamps/version_options.h"
@@ -162,7 +163,7 @@ void TranslateCompactions(const rocksdb_options_t& given,
                              IsVariableOn(kIdleVariable, /*by_default=*/true));
   options.ttl = AgeForCompaction(given);
   if (given.ttl == 0) options.max_tombstone_age = absl::ZeroDuration();
-  options.disable_auto_compactions = given.disable_auto_compactions != 0;
+  options.disable_auto_compactions = !CompactsAutomatically(given);
 }
 
 WalRecoveryMode RecoveryMode(int mode) {
@@ -194,7 +195,8 @@ uint64_t KeptLogBytes(const rocksdb_options_t& given) {
 void CheckCompactionStyle(const rocksdb_options_t& given) {
   constexpr uint64_t kNoLimit = kGiB * kMiB;
   if (given.compaction_style == rocksdb_level_compaction ||
-      given.compaction_style == rocksdb_universal_compaction) {
+      given.compaction_style == rocksdb_universal_compaction ||
+      given.compaction_style == kNoCompactionStyle) {
     return;
   }
   const uint64_t limit = given.fifo.max_data_files_size != 0
@@ -272,6 +274,11 @@ int BackgroundJobsOf(const rocksdb_options_t& given,
 }
 
 }  // namespace
+
+bool CompactsAutomatically(const rocksdb_options_t& given) {
+  return given.disable_auto_compactions == 0 &&
+         given.compaction_style != kNoCompactionStyle;
+}
 
 bool SetsThreads(const rocksdb_options_t& given) {
   return given.has_max_background_jobs ||

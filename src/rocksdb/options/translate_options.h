@@ -22,6 +22,9 @@ struct FamilyRequest {
   int ttl_seconds = 0;  // 0 or less: values do not expire.
 };
 
+// False if the program compacts only by hand.
+bool CompactsAutomatically(const rocksdb_options_t& given);
+
 // Has the program chosen a number of jobs or threads? Otherwise the number of
 // jobs follows the CPUs.
 bool SetsThreads(const rocksdb_options_t& given);

@@ -136,11 +136,13 @@ rocksdb_ratelimiter_t* RatelimiterCreate(int64_t bytes_per_second,
                                          int32_t fairness) {
   const int64_t rate =
       std::clamp<int64_t>(bytes_per_second, 1024, int64_t{1} << 50);
-  return new rocksdb_ratelimiter_t{Check(RateLimiter::NewTokenBucket(
-      static_cast<uint64_t>(rate),
-      {.refill_period = std::clamp(absl::Microseconds(refill_micros),
-                                   absl::Milliseconds(1), absl::Seconds(10)),
-       .fairness = std::clamp(fairness, 2, 1000)}))};
+  return new rocksdb_ratelimiter_t{
+      bytes_per_second, Check(RateLimiter::NewTokenBucket(
+                            static_cast<uint64_t>(rate),
+                            {.refill_period = std::clamp(
+                                 absl::Microseconds(refill_micros),
+                                 absl::Milliseconds(1), absl::Seconds(10)),
+                             .fairness = std::clamp(fairness, 2, 1000)}))};
 }
 
 rocksdb_ratelimiter_t* RatelimiterCreateWithMode(int64_t bytes_per_second,

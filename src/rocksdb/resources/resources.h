@@ -89,6 +89,7 @@ struct rocksdb_write_buffer_manager_t {
 };
 
 struct rocksdb_ratelimiter_t {
+  std::atomic<int64_t> bytes_per_second;  // As the program has set it.
   std::shared_ptr<lissom::RateLimiter> limiter;
   bool limits_writes = true;  // Reads are never limited.
 };

@@ -25,8 +25,8 @@ absl::Status GuardKey(Transaction& transaction, const ColumnFamily& family,
 
 // The engine does not validate a guarded key again, even if it did so against a
 // newer snapshot. So a second transaction, which writes nothing, does it.
-void ValidateAgain(const ExtendedTransaction& handle, const ColumnFamily& family,
-                   std::string_view key) {
+void ValidateAgain(const ExtendedTransaction& handle,
+                   const ColumnFamily& family, std::string_view key) {
   const auto probe = handle.database->db->BeginTransaction(
       {.concurrency = TransactionOptions::Concurrency::kOptimistic,
        .read_latest = true});
@@ -38,8 +38,9 @@ void ValidateAgain(const ExtendedTransaction& handle, const ColumnFamily& family
 
 // Gives the engine the snapshot against which it validates the key next. It
 // cannot drop a snapshot, so a new one stands for none.
-void PrepareKey(ExtendedTransaction& handle, rocksdb_column_family_handle_t* named,
-                std::string_view key, bool validates) {
+void PrepareKey(ExtendedTransaction& handle,
+                rocksdb_column_family_handle_t* named, std::string_view key,
+                bool validates) {
   handle.database->OrderOf(named).TryKey(key);
   if (!handle.newest_snapshot.has_value()) return;
   Transaction& transaction = handle.Current();
@@ -79,7 +80,8 @@ ExtendedTransaction* BeginExtended(
   return made.release();
 }
 
-void UseSnapshot(ExtendedTransaction* handle, const rocksdb_snapshot_t* snapshot) {
+void UseSnapshot(ExtendedTransaction* handle,
+                 const rocksdb_snapshot_t* snapshot) {
   handle->snapshot = snapshot == nullptr ? nullptr : *snapshot->snapshot;
   if (snapshot == nullptr) return;
   handle->newest_snapshot =
@@ -107,7 +109,8 @@ void LogInTransaction(ExtendedTransaction* handle, std::string_view data) {
   handle->batch_version = handle->batch.version();
 }
 
-void AddBatchToTransaction(ExtendedTransaction* handle, std::string_view bytes) {
+void AddBatchToTransaction(ExtendedTransaction* handle,
+                           std::string_view bytes) {
   Batch(bytes).ForEach([handle](const Record& record) {
     if (record.kind == Record::Kind::kLogData) return;
     if (record.kind == Record::Kind::kDeleteRange) {
