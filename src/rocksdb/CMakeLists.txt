@@ -4,7 +4,7 @@
 # Generated now and not in the build, so that clang-tidy finds the headers, too.
 file(GLOB cpp_headers CONFIGURE_DEPENDS cpp/*.h)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS functions.txt generate.py
-  generate_cpp.py cpp/names.txt options/option_words.cc ${cpp_headers})
+  generate_cpp.py cpp/names.txt options/option_words.cc metrics/statistic_names.cc ${cpp_headers})
 foreach(script generate.py generate_cpp.py)
   execute_process(COMMAND_ERROR_IS_FATAL ANY
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${CMAKE_CURRENT_BINARY_DIR})
@@ -19,8 +19,10 @@ lissom_library(rocksdb_parts
     options/callbacks.cc options/call_options.cc
     timestamps/history.cc timestamps/pruning.cc timestamps/version_iterator.cc
     timestamps/version_options.cc timestamps/version_reads.cc timestamps/version_writes.cc
-    open/database.cc cpp/calls.cc ${exported}
-  COLD files/backups.cc files/feed.cc files/ingestion.cc
+    open/database.cc cpp/calls.cc cpp/transaction_calls.cc ${exported}
+  COLD cpp/backup_calls.cc cpp/database_calls.cc cpp/env_calls.cc cpp/listener_calls.cc
+    cpp/table_calls.cc
+    files/backups.cc files/feed.cc files/ingestion.cc
     files/family_export.cc files/family_import.cc files/table_ranges.cc
     files/labeled_backups.cc files/live_copy.cc metrics/figures.cc
     metrics/event_relay.cc metrics/file_manager.cc metrics/listener.cc metrics/live_files.cc

@@ -3,7 +3,8 @@
     generate_cpp.py DIRECTORY   writes them to include/rocksdb there
 
 It copies the headers of the folder cpp, and generates the rest from
-cpp/names.txt, functions.txt and option_words.cc. README.md describes them.
+cpp/names.txt, functions.txt, option_words.cc and statistic_names.cc. README.md
+describes them.
 """
 import itertools
 import re
@@ -17,6 +18,7 @@ import generate  # noqa: E402
 
 FOLDER = Path(__file__).with_name("cpp")
 WORDS = Path(__file__).with_name("options") / "option_words.cc"
+STATISTICS = Path(__file__).with_name("metrics") / "statistic_names.cc"
 NOTICE = "// Generated from src/rocksdb/cpp/names.txt of lissom. Do not edit."
 
 
@@ -37,6 +39,7 @@ class Struct:
     constructor: list[str] = field(default_factory=list)  # What it sets.
     declarations: list[str] = field(default_factory=list)
     fields: list[Field] = field(default_factory=list)
+    inherited: list[Field] = field(default_factory=list)
 
 
 def read_sections() -> list[tuple[str, str, list[str]]]:
@@ -87,8 +90,15 @@ def read_struct(struct: Struct, lines: list[str],
             found = generate.match(r"(\w+): (\w+) = (\w+)", rest)
             struct.declarations.append(
                 f"static constexpr {found[2]} {found[1]} = {found[3]};")
+        elif first == "member":
+            struct.declarations.append(rest + ";")
         elif first == "constructor":
             struct.constructor = rest.split()
+        elif first == "constants":  # The row of functions.txt with this name.
+            names = next(row for row in generate.read_table().enums
+                         if row[0] == rest)
+            struct.fields += [new_field(name, None, "uint64_t")
+                              for name in names[:-1]]
         elif first == "without":
             for name in rest.split():
                 del unused[name]
@@ -108,6 +118,7 @@ def read_structs() -> Iterator[Struct]:
     table = {its.prefix: its for its in generate.read_table().settings}
     unused = {prefix: {setting.name: setting for setting in its.fields}
               for prefix, its in table.items()}
+    fields_of: dict[str, list[Field]] = {"": []}
     for kind, title, lines in read_sections():
         if kind in ("struct", "call", "plain"):
             found = generate.match(
@@ -115,7 +126,22 @@ def read_structs() -> Iterator[Struct]:
             prefix = found[2] or ""
             struct = Struct(kind, found[1], table.get(prefix), found[3] or "")
             read_struct(struct, lines, unused.get(prefix, {}))
+            struct.inherited = fields_of[struct.base]
+            fields_of[struct.name] = struct.fields
             yield struct
+
+
+def constructors(struct: Struct, name: str) -> Iterator[str]:
+    """The arguments after a "/" may be left out."""
+    names = [its for its in struct.constructor if its != "/"]
+    types = {its.name: its.type for its in struct.inherited + struct.fields}
+    yield f"  {name}() = default;"
+    for count in range([*struct.constructor, "/"].index("/"), len(names) + 1):
+        listed = ", ".join(f"{types[its]} new_{its}" for its in names[:count])
+        yield f"  {'explicit ' if count == 1 else ''}{name}({listed}) {{"
+        yield from (f"    {its} = std::move(new_{its});"
+                    for its in names[:count])
+        yield "  }"
 
 
 def definition(struct: Struct) -> Iterator[str]:
@@ -124,12 +150,7 @@ def definition(struct: Struct) -> Iterator[str]:
         yield f"namespace {namespace} {{"
     yield f"struct {name} {': ' + struct.base if struct.base else ''} {{"
     if struct.constructor:
-        types = {its.name: its.type for its in struct.fields}
-        listed = ", ".join(f"{types[its]} new_{its}"
-                           for its in struct.constructor)
-        yield f"  {name}() = default;\n  {name}({listed}) {{"
-        yield from (f"    {its} = new_{its};" for its in struct.constructor)
-        yield "  }"
+        yield from constructors(struct, name)
     yield from ("  " + line for line in struct.declarations)
     for its in struct.fields:
         value = "{}"
@@ -142,9 +163,11 @@ def definition(struct: Struct) -> Iterator[str]:
 
 
 def visitor(struct: Struct, plain: set[str]) -> Iterator[str]:
-    """The headers pass these fields to the library as text."""
+    """These fields travel between the headers and the library as text."""
     yield "template <typename Visit>"
     yield f"void VisitMembers(const {struct.name}*, Visit visit) {{"
+    if struct.base:
+        yield f"  VisitMembers(static_cast<{struct.base}*>(nullptr), visit);"
     for its in struct.fields:
         if its.type not in plain:
             yield f'  visit("{its.name}", &{struct.name}::{its.name});'
@@ -182,6 +205,34 @@ def property_names() -> Iterator[str]:
     yield "};"
 
 
+def read_statistics() -> Iterator[tuple[str, list[str]]]:
+    """Returns the names of the tickers and of the histograms in the order of
+    their numbers. An empty name comes before those that RocksDB has dropped.
+    """
+    for kind, text in re.findall(r'k(\w+)Names = R"\(([^)]*)',
+                                 STATISTICS.read_text(encoding="utf-8")):
+        current, dropped = text.split("\n\n")
+        yield kind, [*current.split(), "", *dropped.split()]
+
+
+def statistic_names() -> Iterator[str]:
+    for kind, names in read_statistics():
+        yield f"inline constexpr const char* k{kind}Names[] = {{"
+        yield from (f'    "{name}",' for name in names)
+        yield "};"
+
+
+def statistic_enums() -> Iterator[str]:
+    yield NOTICE
+    irregular = dict(its.split("=") for its in lines_of("statistics")[0].split())
+    for kind, names in read_statistics():
+        irregular[""] = f"{kind.upper()}_ENUM_MAX"
+        yield enum(f"{kind}s: uint32_t = " + " ".join(
+            irregular.get(name)
+            or name.upper().replace(".", "_").replace("BLOBDB", "BLOB_DB")
+            for name in names))
+
+
 def fields_header() -> Iterator[str]:
     yield f"{NOTICE}\n#pragma once\n#include <rocksdb/lissom/status.h>\n"
     yield "namespace ROCKSDB_NAMESPACE {"
@@ -197,6 +248,7 @@ def fields_header() -> Iterator[str]:
         elif struct.kind == "call":
             yield from handle_maker(struct)
     yield from property_names()
+    yield from statistic_names()
     yield "}\n}"
 
 
@@ -231,12 +283,14 @@ def read_parameter(text: str) -> Parameter:
     return Parameter(words.get(type_name, type_name), found[2], found[3] or "")
 
 
-def call_of(function: generate.Function, result: str,
+def call_of(name: str, table: generate.Table, result: str,
             parameters: list[Parameter]) -> str:
     values = ", ".join(["LissomHandle()", *map(Parameter.for_c, parameters)])
-    call = f"rocksdb_{function.name}({values})"
-    if "error" in function.arguments:
-        return f"return lissom_c::Call(rocksdb_{function.name}, {values});"
+    call = f"rocksdb_{name}({values})"
+    # The table lacks settings, and the functions that only these headers call.
+    function = table.functions.get(name)
+    if "error" in function.arguments if function else result == "Status":
+        return f"return lissom_c::Call(rocksdb_{name}, {values});"
     if result == "Status":  # A batch keeps the errors of its changes.
         return (f"{call}; return lissom_c::Call(rocksdb_cpp_check_batch, "
                 "LissomHandle());")
@@ -247,18 +301,22 @@ def call_of(function: generate.Function, result: str,
 
 def overloads(line: str, table: generate.Table) -> Iterator[str]:
     """A method without a C function is written by hand."""
-    found = generate.match(r"(\w+) (\w+)\((.*)\)([ a-z]*)(?: = (\w+))?", line)
+    found = generate.match(
+        r"([\w*]+) (\w+)\((.*)\)([ a-z]*)(?: = (\w+))?(, parts)?", line)
     result, name = found[1], found[2]
     given = list(map(read_parameter, generate.split_arguments(found[3])))
 
     def method(parameters: list[Parameter], body: str) -> str:
         listed = ", ".join(map(Parameter.declaration, parameters))
-        return f"{result} {name}({listed}){found[4]} {{\n  {body}\n}}"
+        head = f"{result} {name}({listed}){found[4]}"
+        return f"{head} {{\n  {body}\n}}" if body else f"inline {head};"
 
     forms = [given]
-    if found[5]:
-        yield method(given, call_of(table.functions[found[5]], result, given))
-    if found[5] and found[5].removesuffix("_cf") + "v" in table.functions:
+    if found[5] == "later":
+        yield method(given, "")
+    elif found[5]:
+        yield method(given, call_of(found[5], table, result, given))
+    if found[6]:
         family, *slices = given
         forms.append([family, *(Parameter("const SliceParts&", its.name, "")
                                 for its in slices)])
@@ -360,20 +418,34 @@ inline Status Get{struct}From{name}({config}const {struct}& base,
 
 # --- The files
 
-def basics_header() -> Iterator[str]:
-    """A build may define each macro itself."""
+def names_header() -> Iterator[str]:
+    """A build may define each macro itself.
+
+    The tag becomes part of the symbol of each function that takes options, so
+    such a function does not link if it was compiled for RocksDB's layout.
+    """
     yield f"{NOTICE}\n#pragma once"
-    for name in lines_of("standard headers")[0].split():
-        yield f"#include <{name}>"
     for line in lines_of("macros"):
         yield f"#ifndef {re.split('[ (]', line)[0]}\n#define {line}\n#endif"
+    yield "#ifdef __cplusplus\nnamespace ROCKSDB_NAMESPACE {"
+    for name in lines_of("tagged structs")[0].split():
+        yield f'struct [[gnu::abi_tag("lissom")]] {name};'
+    yield from (f"class {name};" for name in lines_of("classes")[0].split())
+    yield "}\n#endif"
+
+
+def basics_header() -> Iterator[str]:
+    yield f"{NOTICE}\n#pragma once\n#include <rocksdb/lissom/names.h>"
+    for name in lines_of("standard headers")[0].split():
+        yield f"#include <{name}>"
 
 
 def main(arguments: list[str]) -> None:
     if len(arguments) != 1:
         raise SystemExit(__doc__)
     public = Path(arguments[0], "include/rocksdb")
-    files = {"basics.h": basics_header(), "fields.h": fields_header(),
+    files = {"names.h": names_header(), "basics.h": basics_header(),
+             "fields.h": fields_header(), "tickers.inc": statistic_enums(),
              "Status.inc": status_members(), "log.inc": log_functions(),
              "from_text.inc": functions_from_text()}
     table = generate.read_table()

@@ -9,6 +9,9 @@ namespace ROCKSDB_NAMESPACE {
 // An order of keys. It must outlive the databases that use it.
 class Comparator {
  public:
+  static inline Status CreateFromString(const ConfigOptions&,
+                                        const std::string& text,
+                                        const Comparator** result);
   virtual ~Comparator() = default;
   virtual const char* Name() const = 0;
   virtual int Compare(const Slice& a, const Slice& b) const = 0;
@@ -95,6 +98,9 @@ class MergeOperator {
     Slice& existing_operand;  // If it is set, it is the result.
   };
 
+  static inline Status CreateFromString(const ConfigOptions&,
+                                        const std::string& text,
+                                        std::shared_ptr<MergeOperator>* result);
   virtual ~MergeOperator() = default;
   virtual const char* Name() const = 0;
 
@@ -219,6 +225,9 @@ class CompactionFilterFactory {
 // Finds the prefix of a key.
 class SliceTransform {
  public:
+  static inline Status CreateFromString(
+      const ConfigOptions&, const std::string& text,
+      std::shared_ptr<const SliceTransform>* result);
   virtual ~SliceTransform() = default;
   virtual const char* Name() const = 0;
   virtual Slice Transform(const Slice& key) const = 0;

@@ -18,6 +18,7 @@
 #include "src/rocksdb/options/option_words.h"
 #include "src/rocksdb/options/options_text.h"
 #include "src/rocksdb/read/reads.h"
+#include "src/rocksdb/replies.h"
 #include "src/rocksdb/write/batch.h"
 #include "src/rocksdb/written.h"
 
@@ -26,17 +27,6 @@ namespace {
 
 static_assert(LissomCppRecord::kLogData ==
               static_cast<int>(Record::Kind::kLogData));
-
-// Returns what `call` returns, or zero after it has thrown.
-template <typename Call>
-auto Reporting(char** error, Call call) noexcept -> decltype(call()) {
-  try {
-    return call();
-  } catch (...) {
-    ReportException(error);
-    return decltype(call())();
-  }
-}
 
 // Turns words and sizes such as "4M" into plain numbers.
 std::string PlainValueOf(const Assignment& option) try {
@@ -68,11 +58,11 @@ std::map<std::string, std::string> AllValuesOf(const rocksdb_options_t& given) {
     values[of + "compression_opts.max_dict_bytes"] = "0";
     values[of + "compression_opts.enabled"] = "0";
   }
-  for (const auto& [name, value] : given.tuning_values) {
-    values[name] = PlainValueOf({name, value});
-  }
   for (const auto& [name, value] : AssignmentsOf(given)) {
     values[name] = name.ends_with(".enabled") ? "1" : value;
+  }
+  for (const auto& [name, value] : given.tuning_values) {
+    values[name] = PlainValueOf({name, value});
   }
   if (given.table.filter == nullptr) values["table_factory.filter_policy"] = "";
   if (given.prefix_extractor == nullptr) values["prefix_extractor"] = "";

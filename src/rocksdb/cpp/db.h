@@ -2,6 +2,7 @@
 // have RocksDB's names and meanings; docs/cpp-rocksdb.md lists the differences.
 #pragma once
 
+#include <rocksdb/lissom/listener.h>
 #include <rocksdb/lissom/metadata.h>
 #include <rocksdb/lissom/option_strings.h>
 #include <rocksdb/lissom/reads.h>
@@ -50,13 +51,27 @@ class DB {
 
  public:
   using Properties = lissom_c::PropertyNames;
+  enum SizeApproximationFlags : uint8_t {
+    NONE,
+    INCLUDE_MEMTABLES,
+    INCLUDE_FILES
+  };
+  friend SizeApproximationFlags operator|(SizeApproximationFlags a,
+                                          SizeApproximationFlags b) {
+    return static_cast<SizeApproximationFlags>(+a | +b);
+  }
 
   DB(const DB&) = delete;
   DB& operator=(const DB&) = delete;
-  virtual ~DB() { rocksdb_close(db_); }
+  virtual ~DB() {
+    // As in RocksDB, calls of CompactFiles on other threads finish first.
+    compacting_.lock();
+    compacting_.unlock();
+    rocksdb_close(db_);
+  }
 
-  // The writes, other calls that map to one C function, and the overloads
-  // without a column family.
+  // The writes, other calls that map to one C function, the overloads without
+  // a column family, and the declarations for db_details.h.
 #include <rocksdb/lissom/DB.inc>
 
   // --- Opening and closing
@@ -83,6 +98,23 @@ class DB {
                                 Result db, bool needs_empty_wal = false) {
     return OpenForReadOnly(options, path, OnlyDefault(options), nullptr, db,
                            needs_empty_wal);
+  }
+  // lissom writes nothing to `own_path`.
+  static Status OpenAsSecondary(const DBOptions& options,
+                                const std::string& path,
+                                const std::string& own_path,
+                                const Descriptors& families, Families* handles,
+                                Result db) {
+    return OpenWith(options, path, families, handles, db, true,
+                    [&](auto* handle, const char* primary, auto... rest) {
+                      return rocksdb_open_as_secondary_column_families(
+                          handle, primary, own_path.c_str(), rest...);
+                    });
+  }
+  static Status OpenAsSecondary(const Options& options, const std::string& path,
+                                const std::string& own_path, Result db) {
+    return OpenAsSecondary(options, path, own_path, OnlyDefault(options),
+                           nullptr, db);
   }
   // The object must still be deleted.
   Status Close() {
@@ -118,6 +150,13 @@ class DB {
     }
     return Status::OK();
   }
+  Status CreateColumnFamilies(const ColumnFamilyOptions& options,
+                              const std::vector<std::string>& names,
+                              Families* handles) {
+    Descriptors families;
+    for (const std::string& name : names) families.emplace_back(name, options);
+    return CreateColumnFamilies(families, handles);
+  }
   Status DropColumnFamilies(const Families& families) {
     Status status;
     for (Family* const its : families) status.UpdateIfOk(DropColumnFamily(its));
@@ -147,20 +186,10 @@ class DB {
 
   Status Get(const ReadOptions& options, Family* family, const Slice& key,
              PinnableSlice* value) {
-    value->Reset();
-    char* error = nullptr;
-    auto* const pinned = WithHandle(options, [&](auto* handle) {
-      return rocksdb_get_pinned_cf(db_, handle, lissom_c::In(family),
-                                   key.data(), key.size(), &error);
+    return WithHandle(options, [&](auto* handle) {
+      return lissom_c::Pin(value, rocksdb_get_pinned_cf, db_, handle,
+                           lissom_c::In(family), key.data(), key.size());
     });
-    if (pinned == nullptr) return Missing(error);
-    const auto release = [](void* its, void*) {
-      rocksdb_pinnableslice_destroy(static_cast<rocksdb_pinnableslice_t*>(its));
-    };
-    Slice bytes;
-    bytes.data_ = rocksdb_pinnableslice_value(pinned, &bytes.size_);
-    value->PinSlice(bytes, release, pinned, nullptr);
-    return Status::OK();
   }
   Status Get(const ReadOptions& options, Family* family, const Slice& key,
              std::string* value) {
@@ -169,7 +198,7 @@ class DB {
       return rocksdb_cpp_get(db_, handle, lissom_c::In(family),
                              {key.data(), key.size()}, value, Assign, &error);
     });
-    return is_found ? Status::OK() : Missing(error);
+    return is_found ? Status::OK() : lissom_c::Missing(error);
   }
 
   // Each array has `count` elements.
@@ -221,14 +250,7 @@ class DB {
 
   // The caller deletes the result.
   Iterator* NewIterator(const ReadOptions& options, Family* family = nullptr) {
-    auto handle = NewHandle(options);
-    lissom_c::SetBounds(options.iterate_lower_bound,
-                        options.iterate_upper_bound, handle.get());
-    auto iterator = lissom_c::Own(
-        rocksdb_create_iterator_cf(db_, handle.get(), lissom_c::In(family)),
-        rocksdb_iter_destroy);
-    return new lissom_c::DatabaseIterator(std::move(iterator), options,
-                                          std::move(handle));
+    return NewIteratorOf(rocksdb_create_iterator_cf, db_, options, family);
   }
   // All of the iterators show the same moment.
   Status NewIterators(ReadOptions options, const Families& families,
@@ -259,7 +281,9 @@ class DB {
 
   Status SyncWAL() { return FlushWAL(true); }
   Status GetUpdatesSince(SequenceNumber sequence,
-                         std::unique_ptr<TransactionLogIterator>* updates) {
+                         std::unique_ptr<TransactionLogIterator>* updates,
+                         TransactionLogIterator::ReadOptions =
+                             TransactionLogIterator::ReadOptions()) {
     char* error = nullptr;
     if (auto* const feed =
             rocksdb_cpp_get_updates_since(db_, sequence, &error)) {
@@ -290,6 +314,7 @@ class DB {
                       const std::vector<std::string>& files, int output_level,
                       int output_path_id = -1,
                       std::vector<std::string>* output_files = nullptr) {
+    const std::shared_lock<std::shared_mutex> lock(compacting_);
     std::vector<const char*> names;
     names.reserve(files.size());
     for (const std::string& name : files) names.push_back(name.c_str());
@@ -304,6 +329,8 @@ class DB {
     }
     return status;
   }
+
+  Status SuggestCompactRange(Family*, const Slice*, const Slice*) { return {}; }
 
   // --- Properties and options
 
@@ -324,7 +351,7 @@ class DB {
   }
 
   void GetLiveFilesMetaData(std::vector<LiveFileMetaData>* files) {
-    lissom_c::AppendLiveFiles(db_, *files);
+    lissom_c::AppendLiveFiles(rocksdb_livefiles(db_), *files);
   }
   void GetColumnFamilyMetaData(Family* family, ColumnFamilyMetaData* result) {
     *result = lissom_c::MetaDataOf(db_, OrDefault(family)->GetName());
@@ -334,26 +361,27 @@ class DB {
   Env* GetEnv() const { return options_.env; }
   DB* GetRootDB() { return this; }
   int NumberLevels(Family* = nullptr) const { return lissom_c::kLevels; }
-  DBOptions GetDBOptions() const { return options_; }
+  int Level0StopWriteTrigger(Family* family = nullptr) const {
+    return GetOptions(family).level0_stop_writes_trigger;
+  }
+  Status VerifyChecksum(const ReadOptions&) { return VerifyChecksum(); }
+  DBOptions GetDBOptions() const {
+    const std::lock_guard<std::mutex> lock(mutex_);
+    return options_;
+  }
   Options GetOptions(Family* family = nullptr) const {
     const std::lock_guard<std::mutex> lock(mutex_);
-    return {options_, *OrDefault(family)->options_};
+    return {options_, OrDefault(family)->options_->current};
   }
   Status SetOptions(Family* family, const lissom_c::OptionMap& changes) {
-    std::vector<const char*> names;
-    std::vector<const char*> values;
-    for (const auto& [name, value] : changes) {
-      names.push_back(name.c_str());
-      values.push_back(value.c_str());
-    }
     const std::lock_guard<std::mutex> lock(mutex_);
-    ColumnFamilyOptions changed = *OrDefault(family)->options_;
-    Status status = GetColumnFamilyOptionsFromMap(changed, changes, &changed);
-    if (!status.ok()) return status;
-    status = lissom_c::Call(rocksdb_set_options_cf, db_, lissom_c::In(family),
-                            static_cast<int>(names.size()), names.data(),
-                            values.data());
-    if (status.ok()) *OrDefault(family)->options_ = changed;
+    Family::SharedOptions& shared = *OrDefault(family)->options_;
+    ColumnFamilyOptions changed;
+    Status status =
+        GetColumnFamilyOptionsFromMap(shared.current, changes, &changed);
+    if (status.ok()) status = PassChanges(family, changes);
+    const std::lock_guard<std::mutex> of_family(shared.mutex);
+    if (status.ok()) shared.current = changed;
     return status;
   }
 
@@ -392,6 +420,12 @@ class DB {
     db.path_ = path;
     db.options_ = options;
     std::vector<rocksdb_column_family_handle_t*> made(families.size());
+    const std::lock_guard<std::mutex> lock(db.opening_);
+    if (!options.listeners.empty()) {
+      status = lissom_c::Call(rocksdb_cpp_add_listener, of_database.get(),
+                              LissomCppSink{&db, TellListeners});
+      if (!status.ok()) return status;
+    }
     char* error = nullptr;
     db.db_ =
         open(of_database.get(), path.c_str(), static_cast<int>(made.size()),
@@ -414,7 +448,7 @@ class DB {
                       const std::string& name, Family** family, int ttl) {
     *family = nullptr;
     Status status;
-    const auto handle = lissom_c::HandleOf(options_, options, status);
+    const auto handle = lissom_c::HandleOf(GetDBOptions(), options, status);
     if (!status.ok()) return status;
     char* error = nullptr;
     auto* const made = rocksdb_create_column_family_with_ttl(
@@ -424,6 +458,8 @@ class DB {
   }
 
  private:
+  friend class Transaction;
+  friend class WriteBatchWithIndex;
   using Text = lissom_c::Owner<char>;
 
   static void Free(char* text) { rocksdb_free(text); }
@@ -435,8 +471,31 @@ class DB {
     auto family = std::make_unique<Family>(handle, lissom_c::Adopt());
     family->name_ = its.name;
     family->order_ = its.options.comparator;
-    family->options_ = std::make_shared<ColumnFamilyOptions>(its.options);
+    family->options_->current = its.options;
     return family.release();
+  }
+
+  Status PassChanges(Family* family, const lissom_c::OptionMap& changes) {
+    std::vector<const char*> names;
+    std::vector<const char*> values;
+    for (const auto& [name, value] : changes) {
+      names.push_back(name.c_str());
+      values.push_back(value.c_str());
+    }
+    return lissom_c::Call(rocksdb_set_options_cf, db_, lissom_c::In(family),
+                          static_cast<int>(names.size()), names.data(),
+                          values.data());
+  }
+  static bool TellListeners(void* state, const rocksdb_slice_t* fields,
+                            size_t count) {
+    DB& db = *static_cast<DB*>(state);
+    return lissom_c::Guarded(true, [&] {
+      db.opening_.lock();  // Events may come before Open has returned.
+      db.opening_.unlock();
+      lissom_c::Texts event = lissom_c::TextsOf(fields, count);
+      event["db_name"] = db.path_;
+      return lissom_c::Tell(db.options_.listeners, &db, db.db_, event);
+    });
   }
 
   rocksdb_writeoptions_t* HandleOf(const WriteOptions& options) {
@@ -456,6 +515,18 @@ class DB {
     }
     return handle;
   }
+  template <typename Create, typename Source>
+  static Iterator* NewIteratorOf(Create create, Source* source,
+                                 const ReadOptions& options, Family* family) {
+    auto handle = NewHandle(options);
+    lissom_c::SetBounds(options.iterate_lower_bound,
+                        options.iterate_upper_bound, handle.get());
+    auto iterator =
+        lissom_c::Own(create(source, handle.get(), lissom_c::In(family)),
+                      rocksdb_iter_destroy);
+    return new lissom_c::DatabaseIterator(std::move(iterator), options,
+                                          std::move(handle));
+  }
   // Calls `read` with a handle that has the options that affect point reads.
   template <typename Function>
   std::invoke_result_t<Function, rocksdb_readoptions_t*> WithHandle(
@@ -472,9 +543,6 @@ class DB {
           plain.snapshot = options.snapshot;
           return NewHandle(plain);
         }));
-  }
-  static Status Missing(char* error) {
-    return error == nullptr ? Status::NotFound() : lissom_c::StatusOf(error);
   }
   static bool Assign(void* value, const char* bytes, size_t size) {
     return lissom_c::Guarded(false, [&] {
@@ -505,7 +573,8 @@ class DB {
     });
     for (size_t i = 0; i < count; ++i) {
       const Text value(results[i], Free);
-      statuses[i] = value ? Status::OK() : Missing(results[count + i]);
+      statuses[i] =
+          value ? Status::OK() : lissom_c::Missing(results[count + i]);
       take(i, value ? Slice(value.get(), sizes[count + i]) : Slice());
     }
   }
@@ -518,8 +587,13 @@ class DB {
   lissom_c::ReadHandles read_handles_;
   lissom_c::WriteHandles write_handles_;
   std::atomic<size_t> snapshots_{0};
-  // It guards destroyed_families_, and the options in the family handles.
+  // It guards destroyed_families_, the plain fields of options_, and the
+  // options in the family handles.
   mutable std::mutex mutex_;
+  std::mutex opening_;
+  std::shared_mutex compacting_;
+  std::mutex pause_mutex_;
+  int pauses_ = 0;  // Guarded by pause_mutex_.
 };
 
 // Releases its snapshot when it is destroyed.
@@ -543,6 +617,16 @@ inline Status DestroyDB(const std::string& path, const Options& options,
 }
 inline Status RepairDB(const std::string& path, const Options& options) {
   return lissom_c::CallOnDirectory(rocksdb_repair_db, options, path);
+}
+// A repair needs no options of the other families, and fails if one of them has
+// a comparator of its own.
+inline Status RepairDB(const std::string& path, const DBOptions& options,
+                       const std::vector<ColumnFamilyDescriptor>& families,
+                       ColumnFamilyOptions of_default = {}) {
+  for (const auto& [name, its] : families) {
+    if (name == "default") of_default = its;
+  }
+  return RepairDB(path, Options(options, of_default));
 }
 inline void CancelAllBackgroundWork(DB* db, bool wait = false) {
   rocksdb_cancel_all_background_work(db->LissomHandle(), wait);

@@ -7,9 +7,10 @@ namespace ROCKSDB_NAMESPACE::lissom_c {
 
 inline constexpr int kLevels = 7;
 
-inline void AppendLiveFiles(rocksdb_t* db, std::vector<LiveFileMetaData>& to) {
-  const auto owner = Own(rocksdb_livefiles(db), rocksdb_livefiles_destroy);
-  const rocksdb_livefiles_t* const all = owner.get();
+// Takes over `all`.
+inline void AppendLiveFiles(const rocksdb_livefiles_t* all,
+                            std::vector<LiveFileMetaData>& to) {
+  const auto owner = Own(all, rocksdb_livefiles_destroy);
   for (int i = 0; i < rocksdb_livefiles_count(all); ++i) {
     LiveFileMetaData& file = to.emplace_back();
     file.name = rocksdb_livefiles_name(all, i);
@@ -35,7 +36,7 @@ inline ColumnFamilyMetaData MetaDataOf(rocksdb_t* db, const std::string& name) {
   ColumnFamilyMetaData family = {name, 0, 0, {}};
   for (int i = 0; i < kLevels; ++i) family.levels.push_back({i, 0, {}});
   std::vector<LiveFileMetaData> files;
-  AppendLiveFiles(db, files);
+  AppendLiveFiles(rocksdb_livefiles(db), files);
   for (const LiveFileMetaData& file : files) {
     if (file.column_family_name != name) continue;
     LevelMetaData& level = family.levels[static_cast<size_t>(file.level)];

@@ -9,65 +9,18 @@ namespace ROCKSDB_NAMESPACE {
 namespace lissom_c {
 
 using OptionsHandle = Owner<rocksdb_options_t>;
-using Texts = std::map<std::string, std::string>;
 
-// Calls `visit` with the name, the field and the default of each plain field,
-// also of those in inner structs.
-template <typename Fields, typename Struct, typename Visit>
-void ForEachField(const std::string& prefix, Struct& options, Visit visit) {
-  static const Fields& defaults = *new Fields;
-  VisitMembers(&defaults, [&](const char* name, auto member) {
-    using Type = std::decay_t<decltype(defaults.*member)>;
-    if constexpr (std::is_scalar_v<Type> || std::is_same_v<Type, std::string>) {
-      visit(prefix + name, options.*member, defaults.*member);
-    } else {
-      ForEachField<Type>(prefix + name + ".", options.*member, visit);
-    }
-  });
-}
-
-inline std::string TextOf(const std::string& text) { return text; }
-inline std::string TextOf(bool flag) { return flag ? "true" : "false"; }
-inline std::string TextOf(double number) {
-  std::ostringstream text;
-  text.imbue(std::locale::classic());
-  text.precision(17);
-  text << number;
-  return text.str();
-}
-template <typename Number>
-std::string TextOf(Number number) {
-  using Wide = std::conditional_t<std::is_signed_v<Number>, int64_t, uint64_t>;
-  return std::to_string(static_cast<Wide>(number));
-}
-
-inline void Parse(const std::string& text, std::string& field) { field = text; }
-// A word that the library does not know belongs to an ignored option, which
-// then keeps its value.
-template <typename Type>
-void Parse(const std::string& text, Type& field) {
-  std::istringstream stream(text);
-  stream.imbue(std::locale::classic());
-  std::conditional_t<std::is_same_v<Type, double>, double, uint64_t> number = 0;
-  if (stream >> number) field = static_cast<Type>(number);
-}
-
-// Adds the fields that differ from their defaults, or all of them.
-template <typename Fields>
-void AddTexts(const std::string& prefix, const Fields& options, bool all,
-              Texts& texts) {
-  ForEachField<Fields>(prefix, options,
-                       [&](const auto& name, const auto& field, auto& usual) {
-                         if (all || !std::equal_to<>()(field, usual))
-                           texts[name] = TextOf(field);
-                       });
-}
-
-template <typename Fields>
-void TakeTexts(const std::string& prefix, const Texts& texts, Fields& options) {
-  ForEachField<Fields>(prefix, options, [&](auto&& name, auto& field, auto&) {
-    if (texts.count(name) != 0) Parse(texts.at(name), field);
-  });
+template <typename Function>
+void SetPaths(const std::vector<DbPath>& paths, Function set,
+              rocksdb_options_t* to) {
+  std::vector<Owner<rocksdb_dbpath_t>> owners;
+  std::vector<const rocksdb_dbpath_t*> handles;
+  for (const auto& [path, bytes] : paths) {
+    owners.push_back(Own(rocksdb_dbpath_create(path.c_str(), bytes),
+                         rocksdb_dbpath_destroy));
+    handles.push_back(owners.back().get());
+  }
+  set(to, handles.data(), handles.size());
 }
 
 // Adds what a family's options have as text, which excludes the callbacks.
@@ -91,7 +44,21 @@ inline void AddFamilyTexts(const ColumnFamilyOptions& family, bool all,
   if (family.prefix_extractor && family.prefix_extractor->LissomId()) {
     texts["prefix_extractor"] = family.prefix_extractor->LissomId();
   }
+  // LOG lists these as ignored.
+  if (family.memtable_factory &&
+      family.memtable_factory->Name() != Slice("SkipListFactory")) {
+    texts["memtable_factory"] = family.memtable_factory->Name();
+  }
+  if (family.sst_partitioner_factory)
+    texts["sst_partitioner_factory"] = family.sst_partitioner_factory->Name();
+  if (!family.table_properties_collector_factories.empty()) {
+    texts["table_properties_collectors"] = "CompactOnDeletionCollector";
+  }
   if (family.table_factory == nullptr) return;
+  if (family.table_factory->Name() !=
+      Slice(TableFactory::kBlockBasedTableName())) {
+    texts["table_factory"] = family.table_factory->Name();
+  }
   const auto& table =
       *family.table_factory->GetOptions<BlockBasedTableOptions>();
   AddTexts<TableFields>("table_factory.", table, all, texts);
@@ -127,6 +94,14 @@ inline void SetObjects(const DBOptions& from, rocksdb_options_t* to) {
     rocksdb_options_set_write_buffer_manager(to, manager->LissomHandle());
   }
   if (from.row_cache) rocksdb_options_set_row_cache(to, nullptr);  // For LOG.
+  if (const auto& manager = from.sst_file_manager) {
+    rocksdb_options_set_sst_file_manager(to, manager->LissomHandle());
+  }
+  if (const auto& statistics = from.statistics) {
+    rocksdb_cpp_share_statistics(statistics->LissomHandle(), to);
+    rocksdb_options_set_statistics_level(to, statistics->get_stats_level());
+  }
+  SetPaths(from.db_paths, rocksdb_options_set_db_paths, to);
 }
 
 inline Status SetCallbacks(const ColumnFamilyOptions& from,
@@ -161,7 +136,9 @@ inline Status SetCallbacks(const ColumnFamilyOptions& from,
 inline OptionsHandle HandleOf(const DBOptions& database,
                               const ColumnFamilyOptions& family, Status& status,
                               bool read_only = false) {
-  OptionsHandle handle = Own(rocksdb_options_create(), rocksdb_options_destroy);
+  OptionsHandle handle =
+      Own(rocksdb_cpp_create_options(family.lissom_may_lack_prefixes),
+          rocksdb_options_destroy);
   if (Cache* const cache = family.table_factory
                                ? family.table_factory->LissomCache(read_only)
                                : nullptr) {
@@ -183,6 +160,7 @@ inline OptionsHandle HandleOf(const DBOptions& database,
   rocksdb_options_set_max_background_jobs(handle.get(),
                                           database.max_background_jobs);
   SetObjects(database, handle.get());
+  SetPaths(family.cf_paths, rocksdb_options_set_cf_paths, handle.get());
   status.UpdateIfOk(SetCallbacks(family, database.info_log, handle.get()));
   return handle;
 }
@@ -250,6 +228,20 @@ inline Options Whole(const Options& options) { return options; }
 inline Options Whole(const DBOptions& database) { return {database, {}}; }
 inline Options Whole(const ColumnFamilyOptions& family) { return {{}, family}; }
 
+inline Texts ChangesBetween(const rocksdb_options_t* before,
+                            const rocksdb_options_t* after, Status& status) {
+  size_t count = 0;
+  char* error = nullptr;
+  char** const listed =
+      rocksdb_cpp_changed_options(before, after, &count, &error);
+  status.UpdateIfOk(StatusOf(error));
+  if (listed == nullptr) return {};
+  const std::vector<std::string> texts = TakeTexts(listed, count);
+  Texts changes;
+  for (size_t i = 0; i < count; i += 2) changes[texts[i]] = texts[i + 1];
+  return changes;
+}
+
 // Sets `result` to `base` with what `change` does to a handle of these options.
 template <typename Struct, typename Change>
 Status Changed(const Struct& base, Struct* result, Change change,
@@ -260,17 +252,11 @@ Status Changed(const Struct& base, Struct* result, Change change,
   const OptionsHandle after =
       Own(rocksdb_options_create_copy(before.get()), rocksdb_options_destroy);
   if (!status.UpdateIfOk(change(after.get())).ok()) return status;
-  size_t count = 0;
-  char* error = nullptr;
-  char** const listed =
-      rocksdb_cpp_changed_options(before.get(), after.get(), &count, &error);
-  if (error != nullptr) return StatusOf(error);
-  const std::vector<std::string> texts = TakeTexts(listed, count);
-  Texts changes;
-  for (size_t i = 0; i < count; i += 2) {
-    changes[texts[i]] = texts[i + 1];
-    if (forbidden.count(texts[i]) == 0) continue;
-    return Status::InvalidArgument("another struct has this option", texts[i]);
+  const Texts changes = ChangesBetween(before.get(), after.get(), status);
+  if (!status.ok()) return status;
+  for (const auto& [name, value] : changes) {
+    if (forbidden.count(name) == 0) continue;
+    return Status::InvalidArgument("another struct has this option", name);
   }
   TakeChanges(changes, options);
   *result = static_cast<const Struct&>(options);
@@ -310,7 +296,18 @@ ColumnFamilyOptions::OptimizeUniversalStyleCompaction(uint64_t bytes) {
   return lissom_c::Preset(
       this, rocksdb_options_optimize_universal_style_compaction, bytes);
 }
-inline ColumnFamilyOptions* ColumnFamilyOptions::OptimizeForSmallDb() {
+inline ColumnFamilyOptions* ColumnFamilyOptions::OptimizeForSmallDb(
+    std::shared_ptr<Cache>* cache) {
+  lissom_c::Preset(this, rocksdb_cpp_optimize_for_small_db);
+  if (cache == nullptr || table_factory == nullptr) return this;
+  auto table = *table_factory->GetOptions<BlockBasedTableOptions>();
+  table.block_cache = *cache;
+  table_factory.reset(NewBlockBasedTableFactory(table));
+  return this;
+}
+inline DBOptions* DBOptions::OptimizeForSmallDb(std::shared_ptr<Cache>* cache) {
+  write_buffer_manager =
+      std::make_shared<WriteBufferManager>(0, cache ? *cache : nullptr);
   return lissom_c::Preset(this, rocksdb_cpp_optimize_for_small_db);
 }
 inline DBOptions* DBOptions::IncreaseParallelism(int total_threads) {

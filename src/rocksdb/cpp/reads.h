@@ -53,6 +53,7 @@ class Snapshot final {
 
  private:
   friend class DB;
+  friend class Transaction;
   Snapshot() = default;
   ~Snapshot() = default;
 
@@ -81,6 +82,12 @@ class Iterator {
   virtual Status status() const = 0;
   // Makes the iterator show the current state. A seek must follow.
   virtual Status Refresh() { return Status::NotSupported("Refresh"); }
+  // Puts an indexed batch on top of the iterator, or returns false.
+  virtual bool LissomAddBatch(rocksdb_writebatch_wi_t*,
+                              rocksdb_column_family_handle_t*,
+                              const ReadOptions*) {
+    return false;
+  }
 };
 
 namespace lissom_c {
@@ -108,18 +115,35 @@ class DatabaseIterator final : public Iterator {
 
 #include <rocksdb/lissom/DatabaseIterator.inc>
 
+  bool LissomAddBatch(rocksdb_writebatch_wi_t* batch,
+                      rocksdb_column_family_handle_t* family,
+                      const ReadOptions* given) override {
+    if (batch_options_ != nullptr) return false;
+    batch_options_ = NewHandle(ReadOptions());
+    batch_lower_ = given ? given->iterate_lower_bound : nullptr;
+    batch_upper_ = given ? given->iterate_upper_bound : nullptr;
+    rocksdb_writebatch_wi_create_iterator_with_base_cf_readopts(
+        batch, LissomHandle(), family, batch_options_.get());
+    return true;
+  }
+
  private:
   // Before a move: the program may have pointed the bounds at other bytes.
   rocksdb_iterator_t* LissomHandle() {
     SetBounds(lower_, upper_, options_.get());
+    if (batch_options_)
+      SetBounds(batch_lower_, batch_upper_, batch_options_.get());
     return handle_.get();
   }
   const rocksdb_iterator_t* LissomHandle() const { return handle_.get(); }
 
   Owner<rocksdb_readoptions_t> options_;
+  Owner<rocksdb_readoptions_t> batch_options_{nullptr, nullptr};
   Owner<rocksdb_iterator_t> handle_;
   const Slice* lower_;
   const Slice* upper_;
+  const Slice* batch_lower_ = nullptr;
+  const Slice* batch_upper_ = nullptr;
 };
 
 }  // namespace lissom_c

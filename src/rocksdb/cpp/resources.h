@@ -2,12 +2,9 @@
 // them are thread-safe.
 #pragma once
 
-#include <rocksdb/lissom/fields.h>
-#include <rocksdb/lissom/status.h>
+#include <rocksdb/lissom/records.h>
 
 namespace ROCKSDB_NAMESPACE {
-
-struct ConfigOptions;
 
 // The file system and the background threads. It has no virtual functions for
 // files or time, because the library would not call them.
@@ -34,7 +31,21 @@ class Env : public lissom_c::EnvEnums {
     guard->reset();
     return Status::OK();
   }
+  static Status CreateFromString(const ConfigOptions& config,
+                                 const std::string& uri, Env** result,
+                                 std::shared_ptr<Env>* guard) {
+    return CreateFromUri(config, uri, "", result, guard);
+  }
   virtual const char* Name() const { return "lissom"; }
+
+  Status GetChildren(const std::string& path, std::vector<std::string>* names) {
+    lissom_c::Records list;
+    Status status = lissom_c::Call(rocksdb_cpp_list_directory, handle_.get(),
+                                   path.c_str(), list.sink());
+    names->clear();
+    if (status.ok()) lissom_c::Parse(list[0]["names"], *names);
+    return status;
+  }
 
   void SetBackgroundThreads(int count, Priority pool = LOW) {
     (pool == HIGH  ? rocksdb_env_set_high_priority_background_threads
@@ -53,6 +64,15 @@ class Env : public lissom_c::EnvEnums {
   }
   void LowerThreadPoolIOPriority(Priority = LOW) {}
   void LowerThreadPoolCPUPriority(Priority = LOW) {}
+  // Programs' jobs have threads of their own, as many as the pool has.
+  void Schedule(void (*job)(void*), void* argument, Priority pool = LOW,
+                void* /*tag*/ = nullptr,
+                void (* /*unschedule*/)(void*) = nullptr) {
+    const int threads = pool == USER ? 1 : GetBackgroundThreads(pool);
+    if (!rocksdb_cpp_schedule(job, argument, pool, threads)) {
+      lissom_c::Created<void>(nullptr);
+    }
+  }
   // The library starts its own threads without this function.
   virtual void StartThread(void (*function)(void*), void* argument) {
     std::thread(function, argument).detach();
@@ -60,6 +80,10 @@ class Env : public lissom_c::EnvEnums {
 
   uint64_t NowMicros() { return Nanos<std::chrono::system_clock>() / 1000; }
   uint64_t NowNanos() { return Nanos<std::chrono::steady_clock>(); }
+  Status GetCurrentTime(int64_t* seconds) {
+    *seconds = static_cast<int64_t>(NowMicros() / 1000000);
+    return Status::OK();
+  }
   void SleepForMicroseconds(int micros) {
     std::this_thread::sleep_for(std::chrono::microseconds(micros));
   }
@@ -112,7 +136,9 @@ class Logger {
     Logv(format, arguments);
   }
   virtual void Flush() {}
-  virtual Status Close() { return Status::OK(); }
+  virtual Status Close() {
+    return std::exchange(is_closed_, true) ? Status() : CloseImpl();
+  }
   virtual size_t GetLogFileSize() const { return SIZE_MAX; }
   virtual InfoLogLevel GetInfoLogLevel() const { return level_; }
   virtual void SetInfoLogLevel(const InfoLogLevel level) { level_ = level; }
@@ -120,7 +146,10 @@ class Logger {
   virtual rocksdb_logger_t* LissomHandle() const { return nullptr; }
 
  private:
+  virtual Status CloseImpl() { return Status::OK(); }
+
   InfoLogLevel level_;
+  bool is_closed_ = false;
 };
 
 // Formats a line as printf does. The logger may be null.
@@ -159,17 +188,53 @@ class FileLogger final : public Logger {
 // A block cache. Of its settings, only the capacity has an effect.
 class Cache final {
 #include <rocksdb/lissom/Cache.inc>
+  static inline Status CreateFromString(const ConfigOptions&,
+                                        const std::string& text,
+                                        std::shared_ptr<Cache>* result);
+  const char* Name() const { return "LRUCache"; }
+  void SetStrictCapacityLimit(bool) {}
+  bool HasStrictCapacityLimit() const { return false; }
 };
 
-inline std::shared_ptr<Cache> NewLRUCache(size_t capacity,
-                                          int /*num_shard_bits*/ = -1,
-                                          bool /*strict_limit*/ = false,
-                                          double /*high_priority*/ = 0.5) {
+// All kinds of caches are the same.
+inline std::shared_ptr<Cache> NewLRUCache(
+    size_t capacity, int /*num_shard_bits*/ = -1, bool /*strict_limit*/ = false,
+    double /*high_priority*/ = 0.5,
+    const std::shared_ptr<MemoryAllocator>& = nullptr,
+    bool /*adaptive_mutex*/ = false, CacheMetadataChargePolicy = {},
+    double /*low_priority*/ = 0) {
   return std::make_shared<Cache>(rocksdb_cache_create_lru(capacity),
                                  lissom_c::Adopt());
 }
 inline std::shared_ptr<Cache> NewLRUCache(const LRUCacheOptions& options) {
   return NewLRUCache(options.capacity);
+}
+inline std::shared_ptr<Cache> NewClockCache(size_t capacity,
+                                            int /*num_shard_bits*/ = -1,
+                                            bool /*strict_limit*/ = false,
+                                            CacheMetadataChargePolicy = {}) {
+  return NewLRUCache(capacity);
+}
+inline std::shared_ptr<Cache> ShardedCacheOptions::MakeSharedCache() const {
+  return NewLRUCache(capacity);
+}
+
+// Adds up the tables of its databases, and can limit their size.
+class SstFileManager final {
+#include <rocksdb/lissom/SstFileManager.inc>
+};
+
+inline SstFileManager* NewSstFileManager(
+    Env* env, const std::shared_ptr<Logger>& = nullptr,
+    const std::string& /*trash_directory*/ = "", int64_t delete_rate = 0,
+    bool /*delete_existing_trash*/ = true, Status* status = nullptr,
+    double max_trash_ratio = 0.25, uint64_t /*max_delete_chunk*/ = 0) {
+  auto* const manager = new SstFileManager(
+      rocksdb_sst_file_manager_create(env->LissomHandle()), {});
+  manager->SetDeleteRateBytesPerSecond(delete_rate);
+  manager->SetMaxTrashDBRatio(max_trash_ratio);
+  if (status != nullptr) *status = Status::OK();
+  return manager;
 }
 
 // Limits the memory of the memtables of several databases.

@@ -6,8 +6,6 @@
 namespace ROCKSDB_NAMESPACE {
 
 using SequenceNumber = uint64_t;
-class Slice;
-class Snapshot;
 
 // Slices that stand for their concatenation.
 struct SliceParts {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <rocksdb/lissom/calls.h>
+#include <rocksdb/lissom/object_calls.h>
 #include <rocksdb/lissom/slice.h>
 
 namespace ROCKSDB_NAMESPACE {
@@ -42,9 +43,8 @@ class Status {
     return text + (subcode_ == kNone ? "" : ": ") + *state_;
   }
 
-  // Takes over an error of the C API, which has the form of ToString.
-  [[gnu::cold, gnu::noinline]] static Status LissomFromC(char* given) {
-    const std::unique_ptr<char, void (*)(void*)> owner(given, rocksdb_free);
+  // Reads an error of the C API, which has the form of ToString.
+  static Status LissomFromText(const char* given) {
     std::string_view rest = given;
     const auto code = static_cast<Code>(TakeWords(kCodeWords, rest));
     const auto subcode = static_cast<SubCode>(TakeWords(kSubCodeWords, rest));
@@ -79,11 +79,26 @@ class Status {
   std::shared_ptr<const std::string> state_;
 };
 
+class IOStatus : public Status {
+ public:
+  IOStatus() = default;
+  // NOLINTNEXTLINE(google-explicit-constructor): the factories return a Status.
+  IOStatus(Status status) : Status(std::move(status)) {}
+};
+
 // This namespace is private to the headers.
 namespace lissom_c {
 
+[[gnu::cold, gnu::noinline]] inline Status TakeError(char* error) {
+  const std::unique_ptr<char, void (*)(void*)> owner(error, rocksdb_free);
+  return Status::LissomFromText(error);
+}
 inline Status StatusOf(char* error) {
-  return error == nullptr ? Status() : Status::LissomFromC(error);
+  return error == nullptr ? Status() : TakeError(error);
+}
+// The status of a read that has returned no value.
+inline Status Missing(char* error) {
+  return error == nullptr ? Status::NotFound() : TakeError(error);
 }
 
 // Calls a C function whose last argument receives its error.
@@ -134,6 +149,29 @@ Result Guarded([[maybe_unused]] Result failed, Callback callback) noexcept {
 inline rocksdb_slice_t BoundOf(const Slice* key) {
   if (key == nullptr) return {nullptr, 0};
   return {key->empty() ? "" : key->data(), key->size()};
+}
+
+// Calls a C function that returns a pinned value, and passes that to `value`.
+template <typename Function, typename... Arguments>
+Status Pin(PinnableSlice* value, Function function, Arguments... arguments) {
+  value->Reset();
+  char* error = nullptr;
+  rocksdb_pinnableslice_t* const pinned = function(arguments..., &error);
+  if (pinned == nullptr) return Missing(error);
+  const auto release = [](void* its, void*) {
+    rocksdb_pinnableslice_destroy(static_cast<rocksdb_pinnableslice_t*>(its));
+  };
+  Slice bytes;
+  bytes.data_ = rocksdb_pinnableslice_value(pinned, &bytes.size_);
+  value->PinSlice(bytes, release, pinned, nullptr);
+  return Status::OK();
+}
+
+// Takes over a text from malloc. Without a size it ends with a zero byte.
+inline std::string TakeText(char* text, const size_t* size = nullptr) {
+  const std::unique_ptr<char, void (*)(void*)> owner(Created(text),
+                                                     rocksdb_free);
+  return size == nullptr ? std::string(text) : std::string(text, *size);
 }
 
 // Takes over a result of `count` texts.

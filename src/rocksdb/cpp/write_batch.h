@@ -23,12 +23,22 @@ class ColumnFamilyHandle final {
 #include <rocksdb/lissom/ColumnFamilyHandle.inc>
   const std::string& GetName() const { return name_; }
   const Comparator* GetComparator() const { return order_; }
+  Status GetDescriptor(ColumnFamilyDescriptor* result) const {
+    const std::lock_guard<std::mutex> lock(options_->mutex);
+    *result = {name_, options_->current};
+    return Status::OK();
+  }
 
  private:
   friend class DB;
+  struct SharedOptions {
+    std::mutex mutex;
+    ColumnFamilyOptions current;  // SetOptions changes them with both locks.
+  };
+
   std::string name_;
   const Comparator* order_ = nullptr;
-  std::shared_ptr<ColumnFamilyOptions> options_;  // SetOptions changes them.
+  std::shared_ptr<SharedOptions> options_ = std::make_shared<SharedOptions>();
 };
 
 namespace lissom_c {
@@ -40,11 +50,47 @@ inline rocksdb_column_family_handle_t* In(const ColumnFamilyHandle* family) {
 
 }  // namespace lissom_c
 
-class WriteBatch {
+// What plain and indexed batches have in common.
+class WriteBatchBase {
+ public:
+  virtual ~WriteBatchBase() = default;
+  virtual WriteBatch* GetWriteBatch() = 0;
+
   // Put, Delete and the other changes. After one of them has failed, the batch
   // cannot be written until Clear.
-#include <rocksdb/lissom/WriteBatch.inc>
+#include <rocksdb/lissom/WriteBatchBase.inc>
+  Status DeleteRange(ColumnFamilyHandle* family, const Slice& begin,
+                     const Slice& end) {
+    if (IsIndexed()) {
+      return Status::NotSupported("DeleteRange in a WriteBatchWithIndex");
+    }
+    rocksdb_writebatch_delete_range_cf(handle_.get(), lissom_c::In(family),
+                                       begin.data(), begin.size(), end.data(),
+                                       end.size());
+    return lissom_c::Call(rocksdb_cpp_check_batch, handle_.get());
+  }
+  size_t GetDataSize() const { return Bytes().size(); }
+  rocksdb_writebatch_t* LissomHandle() const { return handle_.get(); }
 
+ protected:
+  using Handle = lissom_c::Owner<rocksdb_writebatch_t>;
+
+  explicit WriteBatchBase(Handle handle) : handle_(std::move(handle)) {}
+  WriteBatchBase(WriteBatchBase&&) = default;
+  WriteBatchBase& operator=(WriteBatchBase&&) = default;
+
+  virtual bool IsIndexed() const { return false; }
+  std::string_view Bytes() const {
+    size_t size = 0;
+    const char* const bytes = rocksdb_writebatch_data(handle_.get(), &size);
+    return {bytes, size};
+  }
+
+  Handle handle_;
+};
+
+class WriteBatch : public WriteBatchBase {
+ public:
   // Receives the records of a batch. The functions with "CF" pass the records
   // of the default family to the functions without it, and fail for other
   // families.
@@ -77,6 +123,12 @@ class WriteBatch {
     virtual Status DeleteRangeCF(uint32_t, const Slice&, const Slice&) {
       return Handled(false, "DeleteRangeCF");
     }
+    // No batch has the records of a two-phase commit, so these are not called.
+    virtual Status MarkBeginPrepare(bool = false) { return {}; }
+    virtual Status MarkEndPrepare(const Slice&) { return {}; }
+    virtual Status MarkNoop(bool) { return {}; }
+    virtual Status MarkRollback(const Slice&) { return {}; }
+    virtual Status MarkCommit(const Slice&) { return {}; }
 
    private:
     static Status Handled(bool is_handled, const char* function) {
@@ -85,6 +137,8 @@ class WriteBatch {
     }
   };
 
+  WriteBatch(rocksdb_writebatch_t* handle, lissom_c::Adopt)
+      : WriteBatchBase(lissom_c::Own(handle, rocksdb_writebatch_destroy)) {}
   explicit WriteBatch(size_t reserved_bytes = 0, size_t max_bytes = 0,
                       size_t /*protection_bytes_per_key*/ = 0)
       : WriteBatch(rocksdb_writebatch_create_with_params(reserved_bytes,
@@ -99,15 +153,18 @@ class WriteBatch {
                    lissom_c::Adopt()) {}
   // Programs reuse a batch after a move, so it must keep a handle.
   WriteBatch(WriteBatch&& other) noexcept : WriteBatch() {
-    handle_.swap(other.handle_);
+    if (other.is_view_) {
+      handle_.reset(
+          lissom_c::Created(rocksdb_cpp_copy_batch(other.handle_.get())));
+    } else {
+      handle_.swap(other.handle_);
+    }
   }
   WriteBatch& operator=(WriteBatch other) noexcept {
     handle_.swap(other.handle_);
     return *this;
   }
-  virtual ~WriteBatch() = default;
 
-  size_t GetDataSize() const { return Bytes().size(); }
   // Returns a copy in RocksDB's format, which only the next call updates.
   const std::string& Data() const {
     const std::lock_guard<std::mutex> lock(data_mutex_);
@@ -131,14 +188,13 @@ class WriteBatch {
     }
     return lissom_c::StatusOf(error);
   }
-  WriteBatch* GetWriteBatch() { return this; }
+  WriteBatch* GetWriteBatch() override { return this; }
 
  private:
-  std::string_view Bytes() const {
-    size_t size = 0;
-    const char* const bytes = rocksdb_writebatch_data(handle_.get(), &size);
-    return {bytes, size};
-  }
+  friend class WriteBatchWithIndex;
+  WriteBatch(Handle view, bool is_view)
+      : WriteBatchBase(std::move(view)), is_view_(is_view) {}
+
   bool Has(LissomCppRecord::Kind kind) const {
     LissomCppRecord record = {};
     size_t offset = 0;
@@ -167,11 +223,10 @@ class WriteBatch {
     return Status::OK();
   }
 
+  const bool is_view_ = false;  // Of an indexed batch, which owns the handle.
   mutable std::mutex data_mutex_;
   mutable std::string data_;  // Guarded by data_mutex_.
 };
-
-using WriteBatchBase = WriteBatch;
 
 struct BatchResult {
   SequenceNumber sequence = 0;  // That of the batch's first change.
@@ -181,6 +236,12 @@ struct BatchResult {
 // The result of GetUpdatesSince. When it is not valid, check its status.
 class TransactionLogIterator final {
 #include <rocksdb/lissom/TransactionLogIterator.inc>
+  // Checksums are always verified.
+  struct ReadOptions {
+    explicit ReadOptions(bool verifies = true) : verify_checksums_(verifies) {}
+    bool verify_checksums_;
+  };
+
   // Requires Valid().
   BatchResult GetBatch() {
     BatchResult result;

@@ -25,6 +25,8 @@ lissom_test(no_memory_test THREADS ALONE DEPS lissom::rocksdb_parts)
 # It is alone because it defines classes with the names of those of the real RocksDB.
 lissom_test(cpp_test THREADS ALONE DEPS lissom::rocksdb_parts)
 
+lissom_test(cpp_objects_test THREADS ALONE DEPS lissom::rocksdb_parts)
+
 pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
 lissom_test(released_bindings_test THREADS DEPS lissom::rocksdb_parts PkgConfig::crypto)
 target_compile_definitions(src_rocksdb_released_bindings_test PRIVATE
@@ -44,9 +46,10 @@ if(NOT "thread" IN_LIST LISSOM_SANITIZE)
   target_compile_definitions(src_rocksdb_timestamps_compare_test PRIVATE
     LISSOM_SYSTEM_ROCKSDB="${LISSOM_SYSTEM_ROCKSDB}")
 
-  # One source, with our headers and with RocksDB's.
+  # One program, with our headers and with RocksDB's.
   foreach(library lissom rocksdb)
-    add_executable(cpp_calls_on_${library} cpp_random_calls.cc)
+    add_executable(cpp_calls_on_${library}
+      cpp_random_calls.cc cpp_random_files.cc cpp_random_transactions.cc)
     set_target_properties(cpp_calls_on_${library} PROPERTIES LISSOM_OPTIMIZATION -O0)
   endforeach()
   target_link_libraries(cpp_calls_on_lissom PRIVATE lissom::rocksdb_parts lissom_flags)

@@ -5,6 +5,8 @@
 //   cpp_random_calls DIRECTORY SEED CALLS
 //
 // No answer may depend on when flushes and compactions run.
+#include "tests/src/rocksdb/cpp_random_calls.h"
+
 #include <rocksdb/cache.h>
 #include <rocksdb/compaction_filter.h>
 #include <rocksdb/convenience.h>
@@ -23,64 +25,14 @@
 #include <deque>
 #include <iostream>
 #include <memory>
-#include <random>
 #include <string>
 #include <utility>
 #include <vector>
 
+namespace random_calls {
 namespace {
 
-namespace rdb = ROCKSDB_NAMESPACE;
-using rdb::Slice;
-using rdb::Status;
-using Family = rdb::ColumnFamilyHandle;
-
-std::string Shown(const Status& status) {
-  const std::string text = status.ToString();
-  return std::to_string(status.code()) + "/" + text.substr(0, text.find(':'));
-}
-std::string Shown(const Slice& bytes) {
-  if (bytes.size() <= 24) return "'" + bytes.ToString(/*hex=*/true) + "'";
-  return "#" + std::to_string(std::hash<std::string>()(bytes.ToString()));
-}
-std::string Shown(const std::string& bytes) { return Shown(Slice(bytes)); }
-std::string Shown(uint64_t number) { return std::to_string(number); }
-
-template <typename... Values>
-void Print(const char* call, const Values&... values) {
-  std::cout << call;
-  ((std::cout << " " << Shown(values)), ...);
-  std::cout << "\n";
-}
-
-void Require(const char* call, const Status& status) {
-  if (status.ok()) return;
-  std::cerr << call << ": " << status.ToString() << "\n";
-  std::_Exit(1);
-}
-
 // --- Callbacks
-
-class ShortestFirst final : public rdb::Comparator {
- public:
-  const char* Name() const override { return "ShortestFirst"; }
-  int Compare(const Slice& a, const Slice& b) const override {
-    return a.size() == b.size() ? a.compare(b) : a.size() < b.size() ? -2 : 2;
-  }
-  void FindShortestSeparator(std::string*, const Slice&) const override {}
-  void FindShortSuccessor(std::string*) const override {}
-};
-
-class Append final : public rdb::AssociativeMergeOperator {
- public:
-  const char* Name() const override { return "Append"; }
-  bool Merge(const Slice&, const Slice* existing, const Slice& value,
-             std::string* result, rdb::Logger* logger) const override {
-    rdb::Log(rdb::InfoLogLevel::DEBUG_LEVEL, logger, "%zu", value.size());
-    *result = (existing ? existing->ToString() : "") + value.ToString();
-    return true;
-  }
-};
 
 // Returns one of its inputs without a copy.
 class Greatest final : public rdb::MergeOperator {
@@ -202,10 +154,10 @@ rdb::ColumnFamilyOptions OptionsOf(const std::string& name) {
 
 // --- The calls
 
-class Session {
+class Session : Dice {
  public:
   Session(std::string directory, uint64_t seed)
-      : path_(std::move(directory) + "/db"), random_(seed) {
+      : Dice(seed), path_(std::move(directory) + "/db") {
     options_.create_if_missing = true;
     options_.create_missing_column_families = true;
     options_.info_log = logger_;
@@ -233,15 +185,6 @@ class Session {
   }
 
  private:
-  size_t Below(size_t limit) { return random_() % limit; }
-  bool OneIn(size_t count) { return Below(count) == 0; }
-  std::string Bytes(size_t size) {
-    std::string bytes(size, ' ');
-    for (char& c : bytes) c = "ab\0\xff"[Below(4)];
-    return bytes;
-  }
-  std::string Key() { return Bytes(1 + Below(3)); }
-  std::string Value() { return Bytes(Below(OneIn(10) ? 900 : 6)); }
   Family* AnyFamily() { return families_[Below(families_.size())]; }
   // The first key is less than the second one in the order of the family.
   std::pair<std::string, std::string> Range(const Family* family) {
@@ -563,15 +506,6 @@ class Session {
     Print("drop default", db_->DropColumnFamily(db_->DefaultColumnFamily()));
   }
 
-  static void PrintAll(rdb::DB& db, Family* family) {
-    rdb::ReadOptions options;
-    options.total_order_seek = true;
-    const std::unique_ptr<rdb::Iterator> it(db.NewIterator(options, family));
-    for (it->SeekToFirst(); it->Valid(); it->Next())
-      Print(" has", it->key(), it->value());
-    Print("all", it->status());
-  }
-
   void CopyAndRead() {
     const std::string path = path_ + ".copy";
     rdb::Checkpoint* checkpoint = nullptr;
@@ -654,7 +588,6 @@ class Session {
   }
 
   const std::string path_;
-  std::mt19937_64 random_;
   const std::shared_ptr<CountingLogger> logger_ =
       std::make_shared<CountingLogger>();
   rdb::DBOptions options_;
@@ -710,16 +643,19 @@ void PrintOptions() {
 }
 
 }  // namespace
+}  // namespace random_calls
 
 int main(int argc, char** argv) {
   if (argc != 4) {
     std::cerr << "usage: cpp_random_calls DIRECTORY SEED CALLS\n";
     return 2;
   }
-  PrintOptions();
-  Session session(argv[1], std::strtoull(argv[2], nullptr, 10));
-  for (auto calls = std::strtoull(argv[3], nullptr, 10); calls > 0; --calls) {
-    session.Step();
-  }
+  const uint64_t seed = std::strtoull(argv[2], nullptr, 10);
+  const uint64_t calls = std::strtoull(argv[3], nullptr, 10);
+  random_calls::PrintOptions();
+  random_calls::UseTransactions(argv[1], seed, calls);
+  random_calls::UseFilesAndObjects(argv[1], seed);
+  random_calls::Session session(argv[1], seed);
+  for (uint64_t i = 0; i < calls; ++i) session.Step();
   return 0;
 }

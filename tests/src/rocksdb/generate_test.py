@@ -91,12 +91,40 @@ class GenerateCppTest(unittest.TestCase):
             source + "other::DB* db; static_assert(ROCKSDB_MAJOR == 7);",
             "-Wall", "-Wextra", "-Wpedantic", "-Wshadow", "-Wconversion",
             "-fno-exceptions", "-fno-rtti", "-DROCKSDB_NAMESPACE=other",
-            "-DROCKSDB_MAJOR=7", "-DLISSOM_ROCKSDB_7"), "")
+            "-DROCKSDB_MAJOR=7", "-DLISSOM_ROCKSDB_7",
+            "-includerocksdb/rocksdb_namespace.h"), "")
+
+    def test_classes_may_be_declared_before_the_headers(self) -> None:
+        self.assertEqual(self.errors_of(
+            "namespace rocksdb { class DB; class Slice; class Status;"
+            " class Iterator; class Transaction; class WriteBatchBase; }\n"
+            "#include <rocksdb/rocksdb_namespace.h>\n"
+            "namespace rocksdb { struct Options; }\n"
+            "#include <rocksdb/utilities/transaction_db.h>\n"), "")
+
+    def test_code_that_was_compiled_for_rocksdb_does_not_link(self) -> None:
+        def symbols_of(*flags: str) -> set[str]:
+            structs = ("Options", "DBOptions", "ColumnFamilyOptions",
+                       "BlockBasedTableOptions", "ReadOptions", "WriteOptions")
+            assembly = subprocess.check_output(
+                [os.environ.get("CXX", "c++"), "-x", "c++", "-", "-std=c++20",
+                 "-S", "-o", "-", *flags], text=True,
+                input="#include <rocksdb/table.h>\n" + "".join(
+                    f"void Tune(rocksdb::{its}&) {{}}\n" for its in structs))
+            symbols = set(re.findall(r"(?m)^_?(_Z4Tune\w+):", assembly))
+            self.assertEqual(len(symbols), len(structs))
+            return symbols
+
+        self.assertEqual(
+            symbols_of() & symbols_of(f"-I{self.folder}/include"), set())
 
     def test_what_would_have_no_effect_does_not_compile(self) -> None:
         uses = {
-            "TransactionDB": "TransactionDB* db;",
-            "listeners": "auto size = Options().listeners.size();",
+            "StackableDB": "StackableDB wrapper(nullptr);",
+            "OnIOError":
+                "struct Io : EventListener { void OnIOError() override; };",
+            "Statistics": "struct Counts : Statistics {};",
+            "collector": "struct Sums : TablePropertiesCollectorFactory {};",
             "timestamp": "auto time = ReadOptions().timestamp;",
             "kRemoveAndSkipUntil":
                 "auto skip = CompactionFilter::Decision::kRemoveAndSkipUntil;",
