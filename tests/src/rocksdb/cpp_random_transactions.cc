@@ -22,19 +22,24 @@ class PrintingNotifier final : public rdb::TransactionNotifier {
   }
 };
 
+// If a key is locked and has also changed, lissom reports the change at once,
+// and RocksDB first waits for the lock. So both errors are shown alike.
+void PrintLocking(const char* call, const Status& status) {
+  Print(call, status.IsTimedOut() ? Status::Busy() : status);
+}
+
 // Several transactions take turns on one thread, so none waits for a lock.
 class Transactions : Dice {
  public:
   Transactions(const std::string& path, uint64_t seed, bool locks)
       : Dice(seed) {
-    rdb::Options options;
+    rdb::DBOptions options;
     options.create_if_missing = true;
     options.create_missing_column_families = true;
-    options.merge_operator = std::make_shared<Append>();
-    rdb::ColumnFamilyOptions shortest = options;
-    shortest.comparator = &order_;
-    const std::vector<rdb::ColumnFamilyDescriptor> all = {
-        {"default", options}, {"shortest", shortest}};
+    std::vector<rdb::ColumnFamilyDescriptor> all = {{"default", {}},
+                                                    {"shortest", {}}};
+    all[0].options.merge_operator = std::make_shared<Append>();
+    all[1].options.comparator = &order_;
     if (locks) {
       rdb::TransactionDBOptions timeouts;
       timeouts.transaction_lock_timeout = timeouts.default_lock_timeout = 0;
@@ -105,18 +110,19 @@ class Transactions : Dice {
     const Slice parts[] = {key, value};
     switch (Below(6)) {
       case 0:
-        return Print("put", it.Put(key, value));
+        return PrintLocking("put", it.Put(key, value));
       case 1:
-        return Print("put parts", it.Put(family, rdb::SliceParts(parts, 1),
-                                         rdb::SliceParts(parts, 2)));
+        return PrintLocking("put parts",
+                            it.Put(family, rdb::SliceParts(parts, 1),
+                                   rdb::SliceParts(parts, 2)));
       case 2:
-        return Print("delete", it.Delete(family, key));
+        return PrintLocking("delete", it.Delete(family, key));
       case 3:
-        return Print("merge", it.Merge(families_[0], key + "m", value));
+        return PrintLocking("merge", it.Merge(families_[0], key + "m", value));
       case 4:
         return it.PutLogData(value);
       default:
-        return Print("put", it.Put(family, key, value));
+        return PrintLocking("put", it.Put(family, key, value));
     }
   }
   void Read(rdb::Transaction& it) {
@@ -153,7 +159,7 @@ class Transactions : Dice {
                                         &values);
     }
     for (const Status& status : statuses) {
-      Print("read", status, status.subcode());
+      PrintLocking("read", status);
     }
     for (const std::string& its : values) Print(" value", its);
     Print(" value", value, pinned.ToString());
@@ -166,7 +172,7 @@ class Transactions : Dice {
       it.SetSnapshotOnNextOperation(std::make_shared<PrintingNotifier>());
       // A read might name the old snapshot, which this call releases.
       Change(it);
-      Print("lock", it.Delete(Key()));
+      PrintLocking("lock", it.Delete(Key()));
     }
     Print("snapshot", it.GetSnapshot() != nullptr);
   }
@@ -199,7 +205,21 @@ class Transactions : Dice {
     Print("rebuild", it.RebuildFromWriteBatch(&batch));
     PrintAll(it.GetIterator({}));
     Print("commit", it.Commit());
+    Conflict();
     for (auto& other : open_) Begin(other);
+  }
+
+  // Each error has only one cause here, so the codes must agree.
+  void Conflict() {
+    const std::string key = Key();
+    rdb::Transaction& late = *open_[1];
+    late.SetSnapshot();
+    Require("put", db_->Put({}, key, "first"));
+    Print("changed", late.Put(key, "second"));
+    Print("untracked", late.PutUntracked(key + "u", "third"));
+    const Status locked = open_[2]->Delete(key + "u");
+    Print("locked", locked, locked.subcode());
+    Print("late commit", late.Commit());
   }
 
   void UseIndexedBatch() {
