@@ -224,7 +224,7 @@ def statistic_names() -> Iterator[str]:
 
 def statistic_enums() -> Iterator[str]:
     yield NOTICE
-    irregular = dict(its.split("=") for its in lines_of("statistics")[0].split())
+    irregular = dict(re.findall(r"(\S+)=(\w+)", lines_of("statistics")[0]))
     for kind, names in read_statistics():
         irregular[""] = f"{kind.upper()}_ENUM_MAX"
         yield enum(f"{kind}s: uint32_t = " + " ".join(
