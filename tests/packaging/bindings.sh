@@ -22,7 +22,8 @@ library=$(find "$prefix" -type f -name liblissom-rocksdb.so.1)
 libdir=${library%/*}
 [[ ! -e $libdir/librocksdb.so && ! -e $prefix/include/rocksdb ]] ||
   fail "a linker could take the library for RocksDB"
-declared=$(grep -ohE '\brocksdb_\w+\(' "$prefix"/include/lissom-rocksdb/rocksdb/{c.h,lissom/calls.h} |
+declared=$(grep -ohE '\brocksdb_\w+\(' \
+  "$prefix"/include/lissom-rocksdb/rocksdb/{c.h,lissom/calls.h,lissom/object_calls.h} |
   tr -d '(' | sort -u)
 [[ $(shown_by "$library" | sort) == "$declared" ]] ||
   fail "the library does not show exactly the functions of its headers"
