@@ -218,6 +218,9 @@ inline std::shared_ptr<Cache> NewClockCache(size_t capacity,
 inline std::shared_ptr<Cache> ShardedCacheOptions::MakeSharedCache() const {
   return NewLRUCache(capacity);
 }
+inline std::shared_ptr<Cache> LRUCacheOptions::MakeSharedRowCache() const {
+  return NewLRUCache(capacity);
+}
 
 // Adds up the tables of its databases, and can limit their size.
 class SstFileManager final {

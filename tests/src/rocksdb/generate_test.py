@@ -94,6 +94,10 @@ class GenerateCppTest(unittest.TestCase):
             "-DROCKSDB_MAJOR=7", "-DLISSOM_ROCKSDB_7",
             "-includerocksdb/rocksdb_namespace.h"), "")
 
+    def test_the_header_of_the_counters_needs_no_other(self) -> None:
+        self.assertEqual(
+            self.errors_of("#include <rocksdb/perf_context.h>\n", "-Wall"), "")
+
     def test_classes_may_be_declared_before_the_headers(self) -> None:
         self.assertEqual(self.errors_of(
             "namespace rocksdb { class DB; class Slice; class Status;"
