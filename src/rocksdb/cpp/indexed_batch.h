@@ -99,7 +99,9 @@ class WriteBatchWithIndex : public WriteBatchBase {
   void Use(Indexed indexed) {
     indexed_ = std::move(indexed);
     handle_ = ViewOf(indexed_.get());
-    view_.reset(new WriteBatch(ViewOf(indexed_.get()), true));
+    // The program may still point to the view of a transaction that it reuses.
+    if (view_ == nullptr) view_.reset(new WriteBatch(ViewOf(nullptr), true));
+    view_->Show(ViewOf(indexed_.get()));
   }
   bool IsIndexed() const override { return true; }
 

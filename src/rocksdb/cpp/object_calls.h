@@ -150,6 +150,10 @@ rocksdb_writebatch_wi_t* rocksdb_cpp_batch_of(
 // The same object, for the functions of a plain batch.
 rocksdb_writebatch_t* rocksdb_cpp_as_batch(rocksdb_writebatch_wi_t* batch);
 void rocksdb_cpp_limit_batch(rocksdb_writebatch_t* batch, size_t max_bytes);
+// Replaces the records of `batch` with those of another batch. After an error,
+// `batch` cannot be written.
+void rocksdb_cpp_assign_batch(rocksdb_writebatch_t* batch,
+                              const rocksdb_writebatch_t* other);
 
 // --- Backups. The C functions that verify and restore accept this handle.
 

@@ -123,3 +123,12 @@ rocksdb_writebatch_t* rocksdb_cpp_as_batch(rocksdb_writebatch_wi_t* batch) {
 void rocksdb_cpp_limit_batch(rocksdb_writebatch_t* batch, size_t max_bytes) {
   batch->batch->set_max_bytes(max_bytes);
 }
+
+void rocksdb_cpp_assign_batch(rocksdb_writebatch_t* batch,
+                              const rocksdb_writebatch_t* other) try {
+  batch->batch->Clear();
+  other->batch->ForEach(
+      [batch](const binding::Record& record) { batch->batch->Add(record); });
+} catch (...) {
+  batch->mark.SetToException();
+}

@@ -161,7 +161,11 @@ class WriteBatch : public WriteBatchBase {
     }
   }
   WriteBatch& operator=(WriteBatch other) noexcept {
-    handle_.swap(other.handle_);
+    if (is_view_) {
+      rocksdb_cpp_assign_batch(handle_.get(), other.handle_.get());
+    } else {
+      handle_.swap(other.handle_);
+    }
     return *this;
   }
 
@@ -194,6 +198,7 @@ class WriteBatch : public WriteBatchBase {
   friend class WriteBatchWithIndex;
   WriteBatch(Handle view, bool is_view)
       : WriteBatchBase(std::move(view)), is_view_(is_view) {}
+  void Show(Handle view) { handle_ = std::move(view); }
 
   bool Has(LissomCppRecord::Kind kind) const {
     LissomCppRecord record = {};

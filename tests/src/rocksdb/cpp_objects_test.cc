@@ -218,6 +218,34 @@ TEST_F(CppObjects, ABatchThatIsMovedOutOfAnIndexedBatchOutlivesIt) {
   EXPECT_TRUE(batch.HasPut());
 }
 
+TEST_F(CppObjects, AnIndexedBatchStillFillsItsBatchAfterASwap) {
+  ASSERT_THAT(Open(), IsOk());
+  rocksdb::WriteBatchWithIndex indexed;
+  ASSERT_THAT(indexed.Put("a", "1"), IsOk());
+  rocksdb::WriteBatch other;
+  ASSERT_THAT(other.Put("b", "2"), IsOk());
+  std::swap(*indexed.GetWriteBatch(), other);
+  ASSERT_THAT(indexed.Put("c", "3"), IsOk());
+  EXPECT_EQ(other.Count(), 1);
+  ASSERT_THAT(db_->Write({}, indexed.GetWriteBatch()), IsOk());
+  std::string value;
+  EXPECT_TRUE(db_->Get({}, "a", &value).IsNotFound());
+  EXPECT_THAT(db_->Get({}, "b", &value), IsOk());
+  EXPECT_THAT(db_->Get({}, "c", &value), IsOk());
+}
+
+TEST_F(CppObjects, TheBatchOfATransactionStaysValidWhenThatIsReused) {
+  std::unique_ptr<rocksdb::TransactionDB> db;
+  ASSERT_THAT(rocksdb::TransactionDB::Open(options_, {}, "/db", &db), IsOk());
+  const std::unique_ptr<rocksdb::Transaction> reused(db->BeginTransaction({}));
+  const rocksdb::WriteBatch* const batch =
+      reused->GetWriteBatch()->GetWriteBatch();
+  ASSERT_EQ(db->BeginTransaction({}, {}, reused.get()), reused.get());
+  ASSERT_EQ(reused->GetWriteBatch()->GetWriteBatch(), batch);
+  ASSERT_THAT(reused->Put("a", "1"), IsOk());
+  EXPECT_EQ(batch->Count(), 1);
+}
+
 TEST_F(CppObjects, TheLogNamesTheFactoriesThatAreIgnored) {
   struct Lines final : rocksdb::Logger {
     using Logger::Logv;
