@@ -66,15 +66,18 @@ inline bool Tell(const std::vector<std::shared_ptr<EventListener>>& given,
   AddTableProperties(handle, event);
   // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): see below.
   const auto listeners = given;  // A listener may delete the database.
+  const auto each = [&](auto callback, const auto&... arguments) {
+    for (const auto& listener : listeners) {
+      Guarded(false,
+              [&] { return ((*listener).*callback)(arguments...), true; });
+    }
+  };
   // Calls `callback` with `first` and the struct, if the event has this name.
   const auto tell = [&](const char* name, auto info, auto callback,
                         auto... first) {
     if (event["event"] != name) return;
     TakeTexts("", event, info);
-    for (const auto& listener : listeners) {
-      Guarded(false,
-              [&] { return ((*listener).*callback)(first..., info), true; });
-    }
+    each(callback, first..., info);
   };
   using To = EventListener;
   tell("sealed", MemTableInfo(), &To::OnMemTableSealed);
@@ -93,16 +96,12 @@ inline bool Tell(const std::vector<std::shared_ptr<EventListener>>& given,
   tell("stalled", WriteStallInfo(), &To::OnStallConditionsChanged);
   if (event["event"] == "resumed") {
     const auto info = FieldsOf<BackgroundErrorRecoveryInfo>(event);
-    for (const auto& listener : listeners) {
-      listener->OnErrorRecoveryCompleted(info.old_bg_error);
-      listener->OnErrorRecoveryEnd(info);
-    }
+    each(&To::OnErrorRecoveryCompleted, info.old_bg_error);
+    each(&To::OnErrorRecoveryEnd, info);
   }
   if (event["event"] != "failed") return true;
   auto error = FieldsOf<BackgroundError>(event);
-  for (const auto& listener : listeners) {
-    listener->OnBackgroundError(error.reason, &error.status);
-  }
+  each(&To::OnBackgroundError, error.reason, &error.status);
   return !error.status.ok();
 }
 

@@ -131,6 +131,24 @@ TEST_F(CppObjects, AListenerThatThrowsDoesNotKeepOthersFromTheEvent) {
   EXPECT_EQ(listener->flushes, 2);
 }
 
+TEST_F(CppObjects, AListenerThatThrowsDoesNotHideABackgroundError) {
+  struct Listener final : rocksdb::EventListener {
+    void OnBackgroundError(rocksdb::BackgroundErrorReason, Status*) override {
+      ++errors;
+      throw std::runtime_error("listener");
+    }
+    int errors = 0;
+  };
+  const auto listener = std::make_shared<Listener>();
+  options_.listeners = {listener, listener};
+  rocksdb::lissom_c::Texts event;
+  event["event"] = "failed";
+  event["status"] = "IO error: the disk has failed";
+  EXPECT_TRUE(
+      rocksdb::lissom_c::Tell(options_.listeners, nullptr, nullptr, event));
+  EXPECT_EQ(listener->errors, 2);
+}
+
 TEST_F(CppObjects,
        AListenerCompactsTheFilesOfADatabaseWithoutACompactionStyle) {
   struct Compactor final : rocksdb::EventListener {
