@@ -297,6 +297,7 @@ bool rocksdb_cpp_is_dropped(const rocksdb_column_family_handle_t* family) {
 
 void rocksdb_cpp_close(rocksdb_t* db, char** error) {
   binding::Reporting(error, [&] {
+    db->AwaitListeners();  // Their calls fail once the close has begun.
     db->SettleSavedOptions();
     binding::Check(db->db->Close());
   });
