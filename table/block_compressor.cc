@@ -39,9 +39,11 @@ bool IsTurnToTry(uint64_t failures, uint64_t long_run) {
          failures % (failures < kVeryLongRun ? 7 : 61) == 0;
 }
 
-// Packed values save compactions so much time that they may take more space.
-bool PackedSuits(uint64_t packed, uint64_t whole, Codec of_whole) {
-  return packed <= whole + whole / (of_whole == Codec::kFrames ? 3 : 8);
+// Packed values save compactions so much time that they may take more space:
+// 33% more than the whole block with its best codec, but only 12.5% more than
+// with zstd at level -1. That is about the size that LZ4 would leave.
+bool PackedSuits(uint64_t packed, uint64_t whole, uint64_t with_zstd) {
+  return packed <= std::min(whole + whole / 3, with_zstd + with_zstd / 8);
 }
 
 // Do the values that were copied with these dictionaries save four times the
@@ -111,6 +113,10 @@ Codec BlockCompressor::WithZstd(std::string_view raw, std::string* out) const {
   return for_zstd_ != nullptr ? Codec::kZstdDictionary : Codec::kZstd;
 }
 
+size_t BlockCompressor::SizeWithoutFrames(std::string_view raw) {
+  return WithZstd(raw, &other_) == Codec::kNone ? raw.size() : other_.size();
+}
+
 Codec BlockCompressor::Compress(std::string_view draft, std::string* out) {
   if (!compression_.enabled()) return Codec::kNone;
   const bool tries =
@@ -165,9 +171,13 @@ Codec BlockCompressor::InBothWays(std::string_view draft, std::string* out) {
   constexpr int64_t kWorkBetweenComparisons = 512;
   const bool is_packed = packer_->Pack(&packed_);
   const Codec codec = AsWhole(draft, out);
+  // AsWhole has decoded the draft, so RawOf cannot fail for frames.
+  const size_t with_zstd = codec == Codec::kFrames
+                               ? SizeWithoutFrames(RawOf(draft).value_or(draft))
+                               : out->size();
   const bool pays =
       is_packed && (codec == Codec::kNone ||
-                    PackedSuits(packed_.size(), out->size(), codec));
+                    PackedSuits(packed_.size(), out->size(), with_zstd));
   if (pays == packs_ || ++doubts_ == kDoubtsForChange) {
     packs_ = pays;
     doubts_ = 0;
@@ -182,7 +192,7 @@ Codec BlockCompressor::AsWhole(std::string_view draft, std::string* out) {
   const std::string_view raw = RawOf(draft).value_or("");
   if (raw.empty()) return Codec::kNone;  // The builder reports that.
   if (encoder_ == nullptr || !WithFrames(raw, out) ||
-      !MayStore(raw.size(), out->size(), least_saving())) {
+      !MayStore(raw.size(), out->size(), least_saving(has_fixed_steps()))) {
     return WithZstd(raw, out);
   }
   if (static_cast<double>(out->size()) >
@@ -233,6 +243,7 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   constexpr size_t kTried = 6;
   uint64_t packed = 0;
   uint64_t framed = 0;
+  uint64_t with_zstd = 0;
   for (size_t i = 0; i < drafts.size(); i += drafts.size() / kTried + 1) {
     const Content content = packer_->Take(drafts[i]);
     if (content == Content::kUnsuited || content == Content::kLargeValue)
@@ -244,9 +255,10 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
         !framer_.Build(*encoder, *raw, &other_))
       continue;
     framed += other_.size();
+    with_zstd += SizeWithoutFrames(*raw);
     packed += packer_->Pack(&packed_) ? packed_.size() : raw->size();
   }
-  return PackedSuits(packed, framed, Codec::kFrames);
+  return PackedSuits(packed, framed, with_zstd);
 }
 
 [[gnu::cold]] void BlockCompressor::Train(
@@ -276,11 +288,13 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
     std::span<const size_t> plain, bool by_rows) {
   Trial trial = {std::move(dictionary)};
   trial.encoder = std::make_unique<FrameEncoder>(trial.dictionary);
+  const LeastSaving saving =
+      least_saving(trial.dictionary.encoding == FrameEncoding::kFixed);
   for (size_t i = 0; i < plain.size(); ++i) {
     const std::string_view block = blocks[i * kTrialStride];
     const bool framed =
         framer_.Build(*trial.encoder, block, &other_, by_rows) &&
-        MayStore(block.size(), other_.size(), least_saving());
+        MayStore(block.size(), other_.size(), saving);
     trial.bytes += framed ? other_.size() : plain[i];
   }
   return trial;
@@ -307,6 +321,15 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   if (rest_bytes >= bytes / 8) TryFrames(rest);
 }
 
+// If space is short, the blocks may come from a table with coded frames.
+[[gnu::cold]] bool BlockCompressor::MayHaveFixedSteps(
+    std::span<const std::string_view> blocks) const {
+  return compression_.packs_values() &&
+         (packer_ == nullptr || !packer_->saves_space()) &&
+         2 * std::ranges::count_if(blocks, HasSmallEntries) <
+             std::ssize(blocks);
+}
+
 [[gnu::cold]] void BlockCompressor::TryFrames(
     std::span<const std::string_view> blocks) {
   uint64_t raw = 0;
@@ -314,26 +337,42 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
   std::vector<size_t> plain;
   for (size_t i = 0; i < blocks.size(); i += kTrialStride) {
     const std::string_view block = blocks[i];
-    plain.push_back(WithZstd(block, &other_) == Codec::kNone ? block.size()
-                                                             : other_.size());
+    plain.push_back(SizeWithoutFrames(block));
     raw += block.size();
     without += plain.back();
   }
   const auto [frames, rows] = FrameSamplesOf(blocks);
   const std::string history = CommonPhrases(frames, kMaxHistoryBytes);
-  Trial by_hashes = RunTrial(TrainFrameDictionary(frames, history), blocks,
-                             plain, /*by_rows=*/false);
-  if (by_hashes.bytes == raw) return;
-  Trial by_rows = RunTrial(TrainFrameDictionary(frames, history, rows), blocks,
-                           plain, /*by_rows=*/true);
-  by_rows_ = tries_rows_ =
-      by_rows.bytes < without && RowsSuit(by_rows.bytes, by_hashes.bytes);
-  const bool has_many_literals = by_hashes.encoder->literals() >
-                                 kManyLiterals * by_hashes.encoder->steps();
-  auto& [dictionary, encoder, with] = by_rows_ ? by_rows : by_hashes;
+  Trial coded = RunTrial(TrainFrameDictionary(frames, history), blocks, plain,
+                         /*by_rows=*/false);
+  const bool has_many_literals =
+      coded.encoder->literals() > kManyLiterals * coded.encoder->steps();
+  if (coded.bytes != raw) {
+    Trial by_rows = RunTrial(TrainFrameDictionary(frames, history, rows),
+                             blocks, plain, /*by_rows=*/true);
+    by_rows_ = tries_rows_ =
+        by_rows.bytes < without && RowsSuit(by_rows.bytes, coded.bytes);
+    if (by_rows_) coded = std::move(by_rows);
+  }
+  if (MayHaveFixedSteps(blocks)) {
+    Trial fixed =
+        RunTrial({.history = history, .encoding = FrameEncoding::kFixed},
+                 blocks, plain, by_rows_);
+    const auto share = [raw](const Trial& trial) {
+      return static_cast<double>(trial.bytes) / static_cast<double>(raw);
+    };
+    if (fixed.bytes < without && FixedStepsPay(share(fixed), share(coded))) {
+      return UseFrames(std::move(fixed), raw);
+    }
+  }
   const bool zstd_is_quick =
-      has_many_literals && dictionary.literals != kFlatCode;
-  if (with >= (zstd_is_quick ? without - without / 4 : without)) return;
+      has_many_literals && coded.dictionary.literals != kFlatCode;
+  if (coded.bytes < (zstd_is_quick ? without - without / 4 : without))
+    UseFrames(std::move(coded), raw);
+}
+
+[[gnu::cold]] void BlockCompressor::UseFrames(Trial trial, uint64_t raw) {
+  auto& [dictionary, encoder, with] = trial;
   usual_share_ = 1.25 * static_cast<double>(with) / static_cast<double>(raw);
   // The decoder gets the dictionary from its stored bytes, as in a reader.
   std::string stored = dictionary.Encode();

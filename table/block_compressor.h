@@ -64,8 +64,9 @@ class BlockCompressor {
   BlockCompressor Twin() const;
   // False: most blocks are copied, or stored as they are without an attempt.
   bool has_work() const;
-  LeastSaving least_saving() const {
-    return packer_ != nullptr ? packer_->least_saving() : LeastSaving::kEighth;
+  LeastSaving least_saving(bool has_fixed_steps = false) const {
+    return packer_ != nullptr ? packer_->least_saving(has_fixed_steps)
+                              : LeastSaving::kEighth;
   }
   // Does a block take ten times as long as by default, or more?
   bool is_slow() const { return compression_.level() > 6; }
@@ -73,6 +74,9 @@ class BlockCompressor {
   // For the table. Empty: there is none.
   const std::string& dictionary() const { return dictionary_; }
   bool has_frames() const { return encoder_ != nullptr; }
+  bool has_fixed_steps() const {
+    return has_frames() && encoder_->encoding() == FrameEncoding::kFixed;
+  }
   // How many blocks have failed the check of their frames.
   uint64_t frame_check_failures() const {
     return frame_check_failures_ +
@@ -84,6 +88,8 @@ class BlockCompressor {
   Codec InBothWays(std::string_view draft, std::string* out);
   Codec AsWhole(std::string_view draft, std::string* out);
   Codec WithZstd(std::string_view raw, std::string* out) const;
+  // The size of `raw` in a table that has only zstd. It overwrites other_.
+  size_t SizeWithoutFrames(std::string_view raw);
   // Leaves *framed as it was.
   bool DecodesTo(std::string_view raw, std::string* framed);
   bool WithFrames(std::string_view raw, std::string* out);
@@ -94,12 +100,15 @@ class BlockCompressor {
     std::unique_ptr<FrameEncoder> encoder = nullptr;
     uint64_t bytes = 0;
   };
+  // Gives the table the frames of `trial`, whose blocks have `raw` bytes.
+  void UseFrames(Trial trial, uint64_t raw);
   // `plain` has the size of each block for the trial without frames.
   Trial RunTrial(FrameDictionary dictionary,
                  std::span<const std::string_view> blocks,
                  std::span<const size_t> plain, bool by_rows);
   bool PackingPays(std::span<const std::string_view> drafts);
   void TryFramesForRest(std::span<const std::string_view> drafts, size_t bytes);
+  bool MayHaveFixedSteps(std::span<const std::string_view> blocks) const;
   void TryFrames(std::span<const std::string_view> blocks);
 
   const Compression compression_;

@@ -74,6 +74,7 @@ void DataBlockWriter::HoldBlock(std::string_view raw,
   compressor_.Train(blocks, is_last);
   if (compressor_.has_frames()) {
     properties_.codec = Codec::kFrames;
+    properties_.has_fixed_steps = compressor_.has_fixed_steps();
     // With this copy a repair can read the blocks if the tail is lost.
     file_.Add(compressor_.dictionary());
   }
@@ -131,6 +132,7 @@ void DataBlockWriter::PrepareForPacked(std::string_view stored) {
       continue;
     partitions_.AddGap();
     value_dictionaries_.push_back(one);
+    properties_.has_fixed_steps |= one->encoding() == FrameEncoding::kFixed;
     properties_.value_dictionaries.push_back(
         {.spare = file_.Add(one->bytes())});
   }

@@ -49,6 +49,7 @@ void ForEachProperty(auto& p, auto visit) {
   visit(41, p.has_long_keys, p.has_long_keys);
   visit(kPackedValuesTag, p.value_dictionaries, p.codec == Codec::kPacked);
   visit(44, p.has_write_times, p.has_write_times);
+  visit(45, p.has_fixed_steps, p.has_fixed_steps);
   visit(51, p.step.before, !p.step.before.empty());
   visit(52, p.step.unreached, !p.step.unreached.empty());
   visit(53, p.step.after, !p.step.after.empty());

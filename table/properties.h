@@ -97,6 +97,9 @@ struct TableProperties {
   // Each value of this external file ends with a write time
   // (db/ingest/external_file.h).
   bool has_write_times = false;
+  // One of its dictionaries has FrameEncoding::kFixed. An older release would
+  // take that dictionary for corruption, so this makes it reject the table.
+  bool has_fixed_steps = false;
 
   void AppendTo(std::string* to) const;
   // If the file says that an unknown filter may be ignored, `filter` is kNone.

@@ -73,6 +73,17 @@ void CopyPieces(char* to, const char* from, size_t size) {
   } while (__builtin_expect(done < size, 0));
 }
 
+// As memmove, which compilers do not inline for this size.
+void MoveTwoPieces(char* to, const char* from) {
+  using Piece [[gnu::vector_size(kPiece)]] = char;
+  Piece first;
+  Piece second;
+  std::memcpy(&first, from, kPiece);
+  std::memcpy(&second, from + kPiece, kPiece);
+  std::memcpy(to, &first, kPiece);
+  std::memcpy(to + kPiece, &second, kPiece);
+}
+
 // Repeats the `distance` bytes before `to`, which are fewer than kPiece. After
 // a first part, a multiple of the distance is far enough for whole pieces.
 [[gnu::noinline]] void Repeat(char* to, size_t distance, size_t size) {
@@ -93,11 +104,27 @@ size_t ReadSize(const char*& in) {
   return size;
 }
 
+struct FixedStep {
+  FixedStep(const char* stored, size_t history_size) {
+    const uint32_t bits = DecodeFixed32(stored) & 0xffffff;
+    literals = bits & kLongLiterals;
+    match = bits >> kFixedMatchShift & kLongMatch;
+    from = static_cast<ptrdiff_t>((bits >> kFixedSourceShift) - history_size);
+  }
+
+  size_t literals;
+  size_t match;
+  ptrdiff_t from;  // In the frame. It is negative in the history.
+};
+
 }  // namespace
 
 [[gnu::cold]] FrameDecoder::FrameDecoder(const FrameDictionary& dictionary)
     : history_size_(dictionary.history.size()),
+      encoding_(dictionary.encoding),
       is_flat_(dictionary.literals == kFlatCode) {
+  std::ranges::copy(dictionary.history, history_.begin());
+  if (encoding_ == FrameEncoding::kFixed) return;
   const auto fill = [](const CodeLengths& lengths, auto bits_after, auto& to) {
     const std::array<uint16_t, kSymbols> codes = CodesOf(lengths);
     for (size_t i = 0; i < kSymbols; ++i) {
@@ -110,11 +137,10 @@ size_t ReadSize(const char*& in) {
   fill(dictionary.literals, BitsAfterLiteral, literals_);
   fill(dictionary.lengths, BitsAfterLengths, lengths_);
   fill(dictionary.sources, BitsAfterSource, sources_);
-  std::copy(dictionary.history.begin(), dictionary.history.end(),
-            history_.begin());
 }
 
 void FrameDecoder::FetchCodes() const {
+  if (encoding_ == FrameEncoding::kFixed) return;
   if (!is_flat_) PrefetchLines(literals_.data(), sizeof literals_);
   PrefetchLines(lengths_.data(), sizeof lengths_ + sizeof sources_);
 }
@@ -210,8 +236,8 @@ inline bool FrameDecoder::DecodeSteps(std::string_view in,
   return (at + 7) / 8 == in.size();
 }
 
-bool FrameDecoder::Decode(std::string_view in, size_t size, size_t wanted,
-                          char* out) const {
+bool FrameDecoder::DecodeCoded(std::string_view in, size_t size, size_t wanted,
+                               char* out) const {
   const char* const end = in.data() + in.size();
   const char* from = in.data();
   const size_t count = ReadSize(from);
@@ -229,6 +255,94 @@ bool FrameDecoder::Decode(std::string_view in, size_t size, size_t wanted,
          DecodeLiterals(in, at, std::min(count, wanted), literals.data()) &&
          DecodeSteps(in.substr(steps_at), {literals.data(), count}, size,
                      wanted, out);
+}
+
+// Takes steps until `stop` bytes are done, or up to one that has a long length,
+// a match that overlaps itself, or a wrong source. Each takes two copies of a
+// fixed size. It may pass the ends of the literals and of the frame by a step.
+inline void FrameDecoder::TakeShortSteps(FixedCursor& cursor, size_t stop,
+                                         char* out) const {
+  const size_t history_size = history_size_;
+  const char* const history_end = history_.data() + history_size;
+  // Stores to `out` cannot change a copy, so its members stay in registers.
+  FixedCursor at = cursor;
+  while (at.step < at.end && at.done < stop && at.literal <= at.literals_end) {
+    const FixedStep step(at.step, history_size);
+    const size_t match_at = at.done + step.literals;
+    if (step.literals == kLongLiterals) [[unlikely]]
+      break;
+    std::memcpy(out + at.done, at.literal, kPiece);
+    if (step.match == kLongMatch) [[unlikely]]
+      break;
+    if (step.from + static_cast<ptrdiff_t>(step.match) >
+        static_cast<ptrdiff_t>(match_at)) [[unlikely]]
+      break;
+    MoveTwoPieces(out + match_at,
+                  Choose(step.from < 0, history_end, out) + step.from);
+    at.step += kFixedStepBytes;
+    at.literal += step.literals;
+    at.done = match_at + step.match;
+  }
+  cursor = at;
+}
+
+// Requires: `at` is within the literals and the frame, and has a step left.
+inline bool FrameDecoder::TakeAnyStep(FixedCursor& at, size_t size,
+                                      char* out) const {
+  FixedStep step(at.step, history_size_);
+  at.step += kFixedStepBytes;
+  if (step.literals == kLongLiterals) step.literals = ReadSize(at.literal);
+  if (at.literals_end - at.literal < static_cast<ptrdiff_t>(step.literals) ||
+      step.literals > size - at.done) {
+    return false;
+  }
+  if (static_cast<size_t>(at.end - at.literal) >= step.literals + 2 * kPiece) {
+    CopyPieces(out + at.done, at.literal, step.literals);
+  } else {
+    std::memcpy(out + at.done, at.literal, step.literals);
+  }
+  at.literal += step.literals;
+  at.done += step.literals;
+  if (step.match == kLongMatch) step.match = ReadSize(at.literal);
+  const ptrdiff_t distance = static_cast<ptrdiff_t>(at.done) - step.from;
+  if (distance <= 0 || step.match > std::min(size - at.done, kMaxMatchBytes))
+    return false;
+  if (step.from >= 0 && distance < static_cast<ptrdiff_t>(kPiece)) {
+    Repeat(out + at.done, static_cast<size_t>(distance), step.match);
+  } else {
+    const char* const history_end = history_.data() + history_size_;
+    CopyPieces(out + at.done,
+               Choose(step.from < 0, history_end, out) + step.from, step.match);
+  }
+  at.done += step.match;
+  return true;
+}
+
+bool FrameDecoder::DecodeFixed(std::string_view in, size_t size, size_t wanted,
+                               char* out) const {
+  FixedCursor at = {.literal = in.data(), .end = in.data() + in.size()};
+  const size_t step_bytes = ReadSize(at.literal) * kFixedStepBytes;
+  if (at.end - at.literal < static_cast<ptrdiff_t>(step_bytes) ||
+      size > kMaxFrameBytes) {
+    return false;
+  }
+  at.step = at.literals_end = at.end - step_bytes;
+  // A short step reads one piece of literals, which may extend into the steps
+  // and the slack. Its match must begin within the frame.
+  const size_t stop = step_bytes + kInputSlack >= kPiece && size > kLongLiterals
+                          ? std::min(wanted, size - kLongLiterals)
+                          : 0;
+  while (true) {
+    TakeShortSteps(at, stop, out);
+    if (at.literal > at.literals_end || at.done > size) return false;
+    if (at.done >= wanted && wanted < size) return true;
+    if (at.step == at.end) break;
+    if (!TakeAnyStep(at, size, out)) return false;
+  }
+  const auto rest = static_cast<size_t>(at.literals_end - at.literal);
+  if (rest != size - at.done) return false;
+  std::memcpy(out + at.done, at.literal, rest);
+  return true;
 }
 
 }  // namespace lissom

@@ -26,7 +26,14 @@ class FrameDecoder {
 
   // Decompresses a frame of `size` bytes to `out`, but may stop after the first
   // `wanted`. Returns false if `in` cannot be such a frame.
-  bool Decode(std::string_view in, size_t size, size_t wanted, char* out) const;
+  bool Decode(std::string_view in, size_t size, size_t wanted,
+              char* out) const {
+    return encoding_ == FrameEncoding::kFixed
+               ? DecodeFixed(in, size, wanted, out)
+               : DecodeCoded(in, size, wanted, out);
+  }
+
+  FrameEncoding encoding() const { return encoding_; }
 
   // Prefetches the codes. Each lookup depends on the one before it, so without
   // this a table that is seldom read would wait for one line after the other.
@@ -39,6 +46,21 @@ class FrameDecoder {
   using Lookup = std::array<uint16_t, size_t{1} << kBits>;
   using Streams = std::array<size_t, kLiteralStreams>;  // Places, in bits.
 
+  // How far the decoding of a frame with fixed steps has come.
+  struct FixedCursor {
+    const char* literal = nullptr;
+    const char* literals_end = nullptr;
+    const char* step = nullptr;
+    const char* end = nullptr;
+    size_t done = 0;  // Bytes of the output.
+  };
+
+  void TakeShortSteps(FixedCursor& cursor, size_t stop, char* out) const;
+  bool TakeAnyStep(FixedCursor& at, size_t size, char* out) const;
+  bool DecodeFixed(std::string_view in, size_t size, size_t wanted,
+                   char* out) const;
+  bool DecodeCoded(std::string_view in, size_t size, size_t wanted,
+                   char* out) const;
   bool DecodeLiterals(std::string_view in, Streams at, size_t count,
                       char* out) const;
   bool DecodeSteps(std::string_view in, std::string_view literals, size_t size,
@@ -48,6 +70,7 @@ class FrameDecoder {
   Lookup<kLengthsCodeBits> lengths_ = {};
   Lookup<kSourceCodeBits> sources_ = {};
   const size_t history_size_;
+  const FrameEncoding encoding_;
   const bool is_flat_;  // The code of the literals.
   // Zeros follow the history, so that a match that begins there needs no check.
   std::array<char, kMaxHistoryBytes + kMaxMatchBytes + kOutputSlack> history_ =

@@ -77,8 +77,17 @@ FrameDictionary TrainFrameDictionary(
   return dictionary;
 }
 
+bool FixedStepsPay(double fixed_share, double coded_share) {
+  // What saves less than 12.5% is stored uncompressed.
+  if (fixed_share > 7.0 / 8) fixed_share = std::max(fixed_share, 1.0);
+  return fixed_share <= std::max(2.0 / 3, 1.5 * coded_share);
+}
+
 [[gnu::cold]] FrameEncoder::FrameEncoder(const FrameDictionary& dictionary)
-    : finder_(dictionary.history), is_flat_(dictionary.literals == kFlatCode) {
+    : finder_(dictionary.history),
+      encoding_(dictionary.encoding),
+      is_flat_(dictionary.literals == kFlatCode) {
+  if (encoding_ == FrameEncoding::kFixed) return;
   const auto fill = [](const CodeLengths& lengths, auto bits_after,
                        std::array<Code, kSymbols>& to) {
     const std::array<uint16_t, kSymbols> codes = CodesOf(lengths);
@@ -125,8 +134,8 @@ inline char* FrameEncoder::EncodeSteps(std::span<const MatchFinder::Step> steps,
   return out.Finish();
 }
 
-std::string_view FrameEncoder::Encode(std::string_view frame,
-                                      std::span<const uint32_t> rows) {
+inline std::span<char> FrameEncoder::EncodeCoded(
+    std::string_view frame, std::span<const uint32_t> rows) {
   const MatchFinder::Found found = finder_.Find(frame, rows);
   step_count_ += found.steps.size();
   literal_count_ += found.literals.size();
@@ -143,11 +152,27 @@ std::string_view FrameEncoder::Encode(std::string_view frame,
     header_end = EncodeVarint64(header_end, static_cast<size_t>(end - begin));
   }
   end = EncodeSteps(found.steps, end);
-  char* const begin = std::copy_backward(header.data(), header_end, streams);
-#ifdef LISSOM_CHECKS
-  if (tamper != nullptr) tamper({begin, end});
-#endif
+  return {std::copy_backward(header.data(), header_end, streams), end};
+}
+
+inline std::span<char> FrameEncoder::EncodeFixed(
+    std::string_view frame, std::span<const uint32_t> rows) {
+  char* const literals = out_.data() + kMaxVarint64Bytes;
+  const auto [end, steps] = finder_.WriteFixed(frame, rows, literals);
+  char* const begin = literals - VarintLength(steps);
+  EncodeVarint64(begin, steps);
   return {begin, end};
+}
+
+std::string_view FrameEncoder::Encode(std::string_view frame,
+                                      std::span<const uint32_t> rows) {
+  const std::span<char> stored = encoding_ == FrameEncoding::kFixed
+                                     ? EncodeFixed(frame, rows)
+                                     : EncodeCoded(frame, rows);
+#ifdef LISSOM_CHECKS
+  if (tamper != nullptr) tamper(stored);
+#endif
+  return {stored.data(), stored.size()};
 }
 
 }  // namespace lissom

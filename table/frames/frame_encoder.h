@@ -17,13 +17,18 @@
 
 namespace lissom {
 
-// Returns a dictionary with this history (common_phrases.h), and with codes for
-// frames like `samples`. Requires: at most kMaxHistoryBytes, and kMaxFrameBytes
+// Returns a coded dictionary with this history (common_phrases.h), for frames
+// like `samples`. Requires: at most kMaxHistoryBytes, and kMaxFrameBytes
 // in each sample. `rows` is empty, or has for each sample what
 // FrameEncoder::Encode would get.
 FrameDictionary TrainFrameDictionary(
     std::span<const std::string_view> samples, std::string history,
     std::span<const std::vector<uint32_t>> rows = {});
+
+// Should Compression::Auto use fixed steps, if they and coded steps leave these
+// shares of the data? It does unless they save less than 33% and take over 50%
+// more space, as for hexadecimal digits, which only prefix codes can shrink.
+bool FixedStepsPay(double fixed_share, double coded_share);
 
 class FrameEncoder {
  public:
@@ -35,7 +40,8 @@ class FrameEncoder {
   std::string_view Encode(std::string_view frame,
                           std::span<const uint32_t> rows = {});
 
-  // Of all frames so far.
+  FrameEncoding encoding() const { return encoding_; }
+  // Of all coded frames so far.
   uint64_t steps() const { return step_count_; }
   uint64_t literals() const { return literal_count_; }
 
@@ -53,18 +59,23 @@ class FrameEncoder {
     uint8_t all_bits;
   };
 
+  std::span<char> EncodeFixed(std::string_view frame,
+                              std::span<const uint32_t> rows);
+  std::span<char> EncodeCoded(std::string_view frame,
+                              std::span<const uint32_t> rows);
   char* EncodeLiterals(std::span<const uint8_t> literals, size_t stream,
                        char* to) const;
   char* EncodeSteps(std::span<const MatchFinder::Step> steps, char* to) const;
 
   MatchFinder finder_;
+  const FrameEncoding encoding_;
   const bool is_flat_;  // The code of the literals.
   uint64_t step_count_ = 0;
   uint64_t literal_count_ = 0;
   std::array<Code, kSymbols> literals_ = {};
   std::array<Code, kSymbols> lengths_ = {};
   std::array<Code, kSymbols> sources_ = {};
-  // No byte needs more than eleven bits.
+  // No byte needs more than eleven bits, in either encoding.
   std::array<char, kMaxFrameBytes* 3 / 2> out_ = {};
 };
 

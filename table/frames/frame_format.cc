@@ -12,6 +12,11 @@ constexpr size_t kHistoryAt = FrameDictionary::kHeaderBytes + 3 * kSymbols / 2;
 
 std::string FrameDictionary::Encode() const {
   std::string out;
+  if (encoding == FrameEncoding::kFixed) {
+    AppendFixed32(&out, kFixedMagic);
+    AppendFixed32(&out, static_cast<uint32_t>(kHeaderBytes + history.size()));
+    return out + history;
+  }
   AppendFixed32(&out, kMagic);
   AppendFixed32(&out, static_cast<uint32_t>(kHistoryAt + history.size()));
   for (const CodeLengths* code : {&literals, &lengths, &sources}) {
@@ -24,8 +29,10 @@ std::string FrameDictionary::Encode() const {
 
 std::optional<uint32_t> FrameDictionary::SizeAt(const char* header) {
   const uint32_t size = DecodeFixed32(header + sizeof kMagic);
-  if (DecodeFixed32(header) != kMagic || size < kHistoryAt ||
-      size > kHistoryAt + kMaxHistoryBytes) {
+  const uint32_t magic = DecodeFixed32(header);
+  const size_t history_at = magic == kMagic ? kHistoryAt : kHeaderBytes;
+  if ((magic != kMagic && magic != kFixedMagic) || size < history_at ||
+      size > history_at + kMaxHistoryBytes) {
     return std::nullopt;
   }
   return size;
@@ -34,6 +41,10 @@ std::optional<uint32_t> FrameDictionary::SizeAt(const char* header) {
 std::optional<FrameDictionary> FrameDictionary::Decode(std::string_view bytes) {
   if (bytes.size() < kHeaderBytes || SizeAt(bytes.data()) != bytes.size()) {
     return std::nullopt;
+  }
+  if (DecodeFixed32(bytes.data()) == kFixedMagic) {
+    return FrameDictionary{.history = std::string(bytes.substr(kHeaderBytes)),
+                           .encoding = FrameEncoding::kFixed};
   }
   FrameDictionary result;
   const char* from = bytes.data() + kHeaderBytes;

@@ -2,8 +2,8 @@
 // are compressed. table/FORMAT.md has the bytes, and README.md the reasons.
 //
 // A frame is a series of *steps*: each copies some literals, and then a *match*
-// from earlier in the frame or from the *history* of the dictionary. A symbol
-// stands for a range of numbers, and the bits after its code say which one.
+// from earlier in the frame or from the *history* of the dictionary. The
+// dictionary also says in which of two encodings its frames store their steps.
 #ifndef LISSOM_TABLE_FRAMES_FRAME_FORMAT_H_
 #define LISSOM_TABLE_FRAMES_FRAME_FORMAT_H_
 
@@ -20,6 +20,24 @@
 namespace lissom {
 
 inline constexpr size_t kMaxFrameBytes = 16 << 10;  // Before compression.
+
+enum class FrameEncoding : uint8_t {
+  // Literals and steps have prefix codes. A symbol stands for a range of
+  // numbers, and the bits after its code say which one.
+  kCoded,
+  // Each step has three bytes, and literals are stored as they are. Text takes
+  // about 30% more space, and is decoded three to four times as fast.
+  kFixed,
+};
+
+// A fixed step has, from its lowest bit: the number of its literals, the length
+// of its match, and the position of the match in the history and the frame. If
+// a length has all bits set, the real one is a varint among the literals.
+inline constexpr size_t kFixedStepBytes = 3;
+inline constexpr int kFixedMatchShift = 4;
+inline constexpr int kFixedSourceShift = 9;
+inline constexpr size_t kLongLiterals = 15;
+inline constexpr size_t kLongMatch = 31;
 
 // The literals take turns in this many streams of bits, which a processor
 // decodes at the same time.
@@ -67,6 +85,9 @@ inline constexpr int kHistoryPlaceBits = 6;
 inline constexpr size_t kMaxHistoryBytes = (kSymbols - kFirstHistorySymbol)
                                            << kHistoryPlaceBits;
 
+static_assert(kMaxHistoryBytes + kMaxFrameBytes <=
+              size_t{1} << (8 * kFixedStepBytes - kFixedSourceShift));
+
 constexpr NumberRange SourceRange(size_t symbol) {
   if (symbol < kExactDistances) return {static_cast<uint16_t>(symbol), 0};
   if (symbol >= kFirstHistorySymbol) {
@@ -96,14 +117,17 @@ T Choose(bool first, T a, std::type_identity_t<T> b) {
 }
 
 struct FrameDictionary {
-  static constexpr uint32_t kMagic = 0x74636964;  // "dict"
+  static constexpr uint32_t kMagic = 0x74636964;       // "dict"
+  static constexpr uint32_t kFixedMagic = 0x32636964;  // "dic2"
   // The magic and the size of the whole.
   static constexpr size_t kHeaderBytes = 2 * sizeof(uint32_t);
 
+  // Only kCoded has these three.
   CodeLengths literals = {};
   CodeLengths lengths = {};
   CodeLengths sources = {};
   std::string history;
+  FrameEncoding encoding = FrameEncoding::kCoded;
 
   std::string Encode() const;
   // Accepts any bytes. nullopt: they are no dictionary.

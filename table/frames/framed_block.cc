@@ -15,7 +15,9 @@ static_assert(FrameDecoder::kInputSlack <= kBlockTrailerSize);
 static_assert(FrameDecoder::kOutputSlack <= DataBlock::kSlack);
 
 // Larger frames are smaller on disk, and make a Get decompress more.
-constexpr size_t kFrameTargetBytes = 1400;
+// Both sizes take about the same time to decode.
+constexpr size_t kCodedFrameBytes = 1400;
+constexpr size_t kFixedFrameBytes = 4096;
 
 // In the first byte, beside the flags of the data block. Neither a data block
 // nor a frame of zstd begins with this bit.
@@ -60,12 +62,14 @@ bool ReadFrame(Decoder& in, FrameOfBlock* frame) {
 }  // namespace
 
 // The frames of a block have about the same size.
-std::span<const FrameOfBlock> FramedBlockBuilder::Divide(std::string_view raw) {
+std::span<const FrameOfBlock> FramedBlockBuilder::Divide(
+    std::string_view raw, FrameEncoding encoding) {
   const RawParts parts(raw);
   const size_t total = parts.entries.size();
+  const size_t usual =
+      encoding == FrameEncoding::kFixed ? kFixedFrameBytes : kCodedFrameBytes;
   const size_t target =
-      total /
-      std::max<size_t>((total + kFrameTargetBytes / 2) / kFrameTargetBytes, 1);
+      total / std::max<size_t>((total + usual / 2) / usual, 1);
   sizes_.resize(parts.count);
   frames_.clear();
   size_t first = 0;  // The first entry of the frame, and its offset.
@@ -95,7 +99,7 @@ std::span<const FrameOfBlock> FramedBlockBuilder::Divide(std::string_view raw) {
 
 bool FramedBlockBuilder::Build(FrameEncoder& encoder, std::string_view raw,
                                std::string* out, bool by_rows) {
-  if (Divide(raw).empty()) return false;
+  if (Divide(raw, encoder.encoding()).empty()) return false;
   compressed_.clear();
   std::span<const uint32_t> rows = sizes_;
   for (const FrameOfBlock& frame : frames_) {

@@ -16,6 +16,7 @@
 #include "table/block/data_block_bytes.h"
 #include "table/format/format.h"
 #include "table/format/internal_key.h"
+#include "table/frames/frame_format.h"
 
 namespace lissom {
 
@@ -33,7 +34,8 @@ class FramedBlockBuilder {
  public:
   // Returns the frames of `raw`, which DataBlockBuilder has made; none if an
   // entry is too large for a frame. They are valid until the next call.
-  std::span<const FrameOfBlock> Divide(std::string_view raw);
+  std::span<const FrameOfBlock> Divide(
+      std::string_view raw, FrameEncoding encoding = FrameEncoding::kCoded);
   // The sizes of the entries of that block.
   std::span<const uint32_t> sizes() const { return sizes_; }
 

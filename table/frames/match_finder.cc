@@ -73,6 +73,16 @@ size_t EqualBytes(const char* a, const char* b) {
 #endif
 }
 
+// Writes `length` as a varint if it is at least `limit`, and returns the end.
+// Which lengths are long is random, so only those of several bytes branch.
+[[gnu::always_inline]] inline char* AddIfLong(size_t length, size_t limit,
+                                              char* to) {
+  if (length >= 0x80) [[unlikely]]
+    return EncodeVarint64(to, length);
+  *to = static_cast<char>(length);
+  return to + (length >= limit ? 1 : 0);
+}
+
 }  // namespace
 
 // Of five bytes: most matches of four cost as many bits as their literals.
@@ -90,15 +100,20 @@ MatchFinder::MatchFinder(std::string_view history)
   }
 }
 
-[[gnu::always_inline]] inline void MatchFinder::AddLengths(
-    size_t at, size_t size, Progress& progress) const {
-  const char* const from = window_.data() + progress.done;
-  const size_t literals = at - progress.done;
-  std::memcpy(progress.literal, from, kSlack);
-  for (size_t i = kSlack; i < literals; i += kSlack) {
-    std::memcpy(progress.literal + i, from + i, kSlack);
+[[gnu::always_inline]] inline char* MatchFinder::CopyLiterals(size_t from,
+                                                              size_t count,
+                                                              char* to) const {
+  std::memcpy(to, window_.data() + from, kSlack);
+  for (size_t i = kSlack; i < count; i += kSlack) {
+    std::memcpy(to + i, window_.data() + from + i, kSlack);
   }
-  progress.literal += literals;
+  return to + count;
+}
+
+[[gnu::always_inline]] inline void MatchFinder::AddLengths(
+    size_t at, size_t size, CodedProgress& progress) const {
+  const size_t literals = at - progress.done;
+  progress.literal = CopyLiterals(progress.done, literals, progress.literal);
   progress.done = at + size;
   const size_t of_literals =
       kRangeOfLiterals[std::min(literals, kLongestListed)];
@@ -114,7 +129,7 @@ MatchFinder::MatchFinder(std::string_view history)
 }
 
 [[gnu::always_inline]] inline void MatchFinder::SetSource(
-    size_t at, const Match& match, Progress& progress) const {
+    size_t at, const Match& match, CodedProgress& progress) const {
   const size_t distance = at - match.from;
   const auto width = static_cast<size_t>(std::bit_width(distance));
   const size_t bits = Choose(distance < kExactDistances, size_t{0}, width - 3);
@@ -135,6 +150,30 @@ MatchFinder::MatchFinder(std::string_view history)
   progress.distance = distance;
 }
 
+template <bool kOftenSame>
+[[gnu::always_inline]] inline void MatchFinder::AddStep(
+    size_t at, const Match& match, CodedProgress& progress) const {
+  AddLengths(at, match.size, progress);
+  if (!kOftenSame || progress.distance != at - match.from)
+    SetSource(at, match, progress);
+}
+
+template <bool kOftenSame>
+[[gnu::always_inline]] inline void MatchFinder::AddStep(
+    size_t at, const Match& match, FixedProgress& progress) const {
+  const size_t literals = at - progress.done;
+  char* to = AddIfLong(literals, kLongLiterals, progress.literal);
+  to = CopyLiterals(progress.done, literals, to);
+  progress.literal = AddIfLong(match.size, kLongMatch, to);
+  progress.done = at + match.size;
+  EncodeFixed32(progress.step,
+                static_cast<uint32_t>(std::min(literals, kLongLiterals) |
+                                      std::min(match.size, kLongMatch)
+                                          << kFixedMatchShift |
+                                      match.from << kFixedSourceShift));
+  progress.step += kFixedStepBytes;
+}
+
 inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
   const size_t most = std::min(end - at, kMaxMatchBytes);
   for (size_t more = kSlack; more == kSlack && match.size < most;
@@ -146,6 +185,7 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
 }
 
 // With only one distance, one comparison serves all matches in 64 bytes.
+template <typename Progress>
 [[gnu::always_inline]] inline void MatchFinder::SearchEqualRows(
     size_t row, size_t end, Progress& progress) const {
   constexpr size_t kWidth = 2 * kSlack;
@@ -167,14 +207,14 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
       const size_t at = base + first;
       Match match = {.from = at - row, .size = stop - first};
       if (stop == kWidth) Extend(at, end, match);
-      AddLengths(at, match.size, progress);
-      if (progress.distance != row) SetSource(at, match, progress);
+      AddStep</*kOftenSame=*/true>(at, match, progress);
     }
   }
 }
 
 // The size of an entry is the distance for its end, and for the beginning of
 // the next one.
+template <typename Progress>
 [[gnu::always_inline]] inline void MatchFinder::SearchRows(
     std::span<const uint32_t> rows, size_t end, Progress& progress) const {
   const char* const window = window_.data();
@@ -204,8 +244,7 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
                    .size = static_cast<size_t>(std::max(front, back))};
     if (skipped + match.size == kSlack) Extend(at, end, match);
     match.size = std::min(match.size, end - at);
-    AddLengths(at, match.size, progress);
-    SetSource(at, match, progress);
+    AddStep(at, match, progress);
     at = progress.done;
   }
 }
@@ -241,9 +280,10 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
   return {.from = match.from - back, .size = match.size + back};
 }
 
+template <typename Progress>
 [[gnu::always_inline]] inline void MatchFinder::SearchByHashes(
     size_t stop, size_t end, Progress& progress) {
-  constexpr size_t kEqualBytes = 6;  // With which a match is found.
+  constexpr size_t kEqualBytes = Progress::kEqualBytes;
   // After each 2^kHaste bytes without a match, it leaves out one more place at
   // a time. Digests and compressed bytes then cost little.
   constexpr int kHaste = 4;
@@ -267,22 +307,19 @@ inline void MatchFinder::Extend(size_t at, size_t end, Match& match) const {
       at += 2 + ((at - progress.done) >> kHaste);
       continue;
     }
-    AddLengths(at, match.size, progress);
-    SetSource(at, match, progress);
+    AddStep(at, match, progress);
     at = progress.done;
   }
 }
 
-MatchFinder::Found MatchFinder::Find(std::string_view frame,
-                                     std::span<const uint32_t> rows) {
+template <typename Progress>
+[[gnu::always_inline]] inline void MatchFinder::Search(
+    std::string_view frame, std::span<const uint32_t> rows,
+    Progress& progress) {
   LISSOM_DCHECK(frame.size() <= kMaxFrameBytes);
   const size_t begin = history_size_;
   const size_t end = begin + frame.size();
   std::copy(frame.begin(), frame.end(), window_.data() + begin);
-  Progress progress = {.step = steps_.data(),
-                       .literal = literals_.data(),
-                       .done = begin,
-                       .distance = begin};
   if (rows.size() < 2) {
     SearchByHashes(end, end, progress);
   } else {
@@ -295,8 +332,32 @@ MatchFinder::Found MatchFinder::Find(std::string_view frame,
   }
   const size_t rest = end - progress.done;
   std::memcpy(progress.literal, window_.data() + progress.done, rest);
+  progress.literal += rest;
+}
+
+MatchFinder::Found MatchFinder::Find(std::string_view frame,
+                                     std::span<const uint32_t> rows) {
+  char* const literals = reinterpret_cast<char*>(literals_.data());
+  CodedProgress progress = {.step = steps_.data(),
+                            .literal = literals,
+                            .done = history_size_,
+                            .distance = history_size_};
+  Search(frame, rows, progress);
   return {.steps = {steps_.data(), progress.step},
-          .literals = {literals_.data(), progress.literal + rest}};
+          .literals = {literals_.data(),
+                       static_cast<size_t>(progress.literal - literals)}};
+}
+
+MatchFinder::Written MatchFinder::WriteFixed(std::string_view frame,
+                                             std::span<const uint32_t> rows,
+                                             char* out) {
+  char* const steps = reinterpret_cast<char*>(steps_.data());
+  FixedProgress progress = {
+      .step = steps, .literal = out, .done = history_size_};
+  Search(frame, rows, progress);
+  return {
+      .end = std::copy(steps, progress.step, progress.literal),
+      .steps = static_cast<size_t>(progress.step - steps) / kFixedStepBytes};
 }
 
 }  // namespace lissom

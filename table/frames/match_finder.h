@@ -1,7 +1,8 @@
 // MatchFinder divides the bytes of a frame into steps (frame_format.h). At
 // every second place it tries two sources, and takes the longer match: the last
 // place in the frame with the same hash, and one in the history. It leaves out
-// short matches, which also makes the frame quicker to decode.
+// short matches, which also makes the frame quicker to decode. For fixed steps
+// it takes shorter ones, because their literals cost a whole byte each.
 //
 // In many tables an entry is like the one before it. Then a search *by rows* is
 // as good, and faster: it lays each entry over its neighbour,
@@ -25,7 +26,7 @@ namespace lissom {
 
 class MatchFinder {
  public:
-  // A step as it is stored: two symbols, and the bits after each.
+  // A coded step as it is stored: two symbols, and the bits after each.
   struct Step {
     uint32_t lengths_rest;
     uint16_t source_rest;
@@ -44,6 +45,14 @@ class MatchFinder {
   // With `rows`, the sizes of the frame's entries, it searches by rows.
   // Requires: at most kMaxFrameBytes.
   Found Find(std::string_view frame, std::span<const uint32_t> rows = {});
+  // The same search for FrameEncoding::kFixed. It writes the literals and then
+  // the steps to `out`, and may change 32 bytes behind them.
+  struct Written {
+    char* end;
+    size_t steps;
+  };
+  Written WriteFixed(std::string_view frame, std::span<const uint32_t> rows,
+                     char* out);
 
  private:
   static constexpr int kHashBits = 12;
@@ -55,27 +64,50 @@ class MatchFinder {
     size_t size = 0;
   };
 
-  // How far the steps of a frame have come.
-  struct Progress {
+  // How far the steps of a frame have come, in each encoding. A match is found
+  // where kEqualBytes are equal.
+  struct CodedProgress {
+    static constexpr size_t kEqualBytes = 6;
     Step* step;
-    uint8_t* literal;
+    char* literal;
     size_t done;      // The place up to which they reach.
     size_t distance;  // Of the last match.
   };
+  struct FixedProgress {
+    static constexpr size_t kEqualBytes = 5;
+    char* step;
+    char* literal;
+    size_t done;
+  };
 
   static size_t Hash(const char* at);
+  // Adds all steps of the frame, and the literals after the last one.
+  template <typename Progress>
+  void Search(std::string_view frame, std::span<const uint32_t> rows,
+              Progress& progress);
   // Adds the matches that begin before `stop`. The frame ends at `end`.
+  template <typename Progress>
   void SearchByHashes(size_t stop, size_t end, Progress& progress);
   // These add the matches of all entries but the first.
+  template <typename Progress>
   void SearchRows(std::span<const uint32_t> rows, size_t end,
                   Progress& progress) const;
+  template <typename Progress>
   void SearchEqualRows(size_t row, size_t end, Progress& progress) const;
   // Follows a match whose end is not known yet.
   void Extend(size_t at, size_t end, Match& match) const;
+  // Copies `count` literals from the place `from`, and returns their end.
+  char* CopyLiterals(size_t from, size_t count, char* to) const;
+  // Both add a step for a match at `at`. `kOftenSame`: most matches have the
+  // distance of the one before them.
+  template <bool kOftenSame = false>
+  void AddStep(size_t at, const Match& match, CodedProgress& progress) const;
+  template <bool kOftenSame = false>
+  void AddStep(size_t at, const Match& match, FixedProgress& progress) const;
   // Adds a step for a match of `size` bytes, at the same distance as before.
-  void AddLengths(size_t at, size_t size, Progress& progress) const;
+  void AddLengths(size_t at, size_t size, CodedProgress& progress) const;
   // Gives the last step its source.
-  void SetSource(size_t at, const Match& match, Progress& progress) const;
+  void SetSource(size_t at, const Match& match, CodedProgress& progress) const;
   Match MatchAround(size_t first, size_t second, size_t done, size_t& at,
                     size_t end) const;
 

@@ -26,6 +26,16 @@ double ShareLeft(FrameEncoder& encoder, DictionaryChooser::Values values) {
   return static_cast<double>(stored) / static_cast<double>(raw);
 }
 
+// Compares two dictionaries by the shares that they leave of some values, and
+// by their speed. `rival` may be null.
+bool IsAsGood(double share, FrameEncoding encoding, double rival_share,
+              const ValueDictionary* rival) {
+  if (rival == nullptr || rival->encoding() == encoding)
+    return share <= rival_share;
+  return encoding == FrameEncoding::kFixed ? FixedStepsPay(share, rival_share)
+                                           : !FixedStepsPay(rival_share, share);
+}
+
 size_t BytesOfValues(DictionaryChooser::Values values) {
   size_t bytes = 0;
   for (const ValueSample& one : values) bytes += one.value.size();
@@ -137,7 +147,11 @@ void DictionaryChooser::ChooseKnown(Values values) {
       continue;
     }
     const double share = ShareLeft(EncoderOf(known.dictionary), values);
-    if (share > kClearlyBetter * best_share) continue;
+    const ValueDictionary* const rival =
+        best.dictionary != nullptr ? best.dictionary.get() : dictionary();
+    if (!IsAsGood(share / kClearlyBetter, known.dictionary->encoding(),
+                  best_share, rival))
+      continue;
     best = known;
     best_share = share;
   }
@@ -189,7 +203,13 @@ void DictionaryChooser::Collect(Values values) {
                          TrainFrameDictionary(bytes, std::move(history))};
   trained.encoder = std::make_unique<FrameEncoder>(trained.dictionary);
   trained.share = ShareLeft(*trained.encoder, trial);
-  return trained;
+  if (packing_.saves_space) return trained;
+  Trained fixed = {.dictionary = {.history = trained.dictionary.history,
+                                  .encoding = FrameEncoding::kFixed}};
+  fixed.encoder = std::make_unique<FrameEncoder>(fixed.dictionary);
+  fixed.share = ShareLeft(*fixed.encoder, trial);
+  return FixedStepsPay(fixed.share, trained.share) ? std::move(fixed)
+                                                   : std::move(trained);
 }
 
 // `narrow` was trained on `neighbours`, so a small CompactRange could have to
@@ -243,10 +263,11 @@ void DictionaryChooser::Collect(Values values) {
   const bool is_outgrown = dictionary() != nullptr &&
                            packing_.IsFromOtherKeys(*dictionary()) &&
                            packing_.known->IsTimeToTrain(0, /*unlike=*/false);
-  const double needed =
-      is_outgrown ? share_ / kClearlyBetter : kClearlyBetter * share_;
+  const double margin = is_outgrown ? kClearlyBetter : 1 / kClearlyBetter;
   const auto is_better = [&] {
-    return trained.encoder != nullptr && trained.share <= needed;
+    return trained.encoder != nullptr &&
+           IsAsGood(trained.share * margin, trained.dictionary.encoding, share_,
+                    dictionary());
   };
   if (is_better() && packing_.sample_table != nullptr) {
     trained = WithWideOrigins(std::move(trained), samples);

@@ -2,6 +2,7 @@
 // compressed. It keeps one while that suits them, goes to another known one if
 // that is clearly better, and from time to time trains a new one. That must be
 // clearly better, too: each change makes compactions compress values again.
+// Between the two encodings, FixedStepsPay decides.
 //
 // Threads: thread-compatible. Several may share their arguments.
 #ifndef LISSOM_TABLE_PACKED_DICTIONARY_CHOOSER_H_

@@ -64,6 +64,7 @@ class ValueDictionary : public std::enable_shared_from_this<ValueDictionary> {
   // In ascending order. Empty: release 0.6.0 has trained the dictionary.
   const std::vector<ClosedKeyRange>& origins() const { return origins_; }
   const FrameDecoder& decoder() const { return decoder_; }
+  FrameEncoding encoding() const { return decoder_.encoding(); }
 
  private:
   const uint32_t id_;

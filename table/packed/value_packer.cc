@@ -7,13 +7,6 @@
 #include "util/search.h"
 
 namespace lissom {
-namespace {
-
-// Smaller entries gain much from their neighbours, and compactions spend their
-// time on other work.
-constexpr size_t kMinMeanEntryBytes = 192;
-
-}  // namespace
 
 [[gnu::cold]] std::unique_ptr<ValuePacker> ValuePacker::Twin() const {
   auto twin = std::make_unique<ValuePacker>(packing_, zstd_level_, of_table_);
@@ -66,10 +59,7 @@ bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
 ValuePacker::Content ValuePacker::Take(std::string_view draft) {
   const bool has_copies = PackedBlock::HeadOf(draft).has_value();
   if (has_copies ? block_.Parse(draft, dictionaries()).what != nullptr
-                 : draft.size() < kMinMeanEntryBytes *
-                                      DecodeFixed32(
-                                          &draft[DataBlockBytes::kCountAt]) ||
-                       block_.ParsePlain(draft)) {
+                 : HasSmallEntries(draft) || block_.ParsePlain(draft)) {
     return Content::kUnsuited;
   }
   draft_ = draft;
@@ -125,7 +115,11 @@ CompressedValue ValuePacker::Compress(std::string_view value) {
     result.dictionary = chooser_.dictionary();
     result.bytes = chooser_.encoder().Encode(value);
   }
-  return IsWorthStoring(value.size(), result.bytes.size(), least_saving())
+  const bool has_fixed_steps =
+      result.dictionary != nullptr &&
+      result.dictionary->encoding() == FrameEncoding::kFixed;
+  return IsWorthStoring(value.size(), result.bytes.size(),
+                        least_saving(has_fixed_steps))
              ? result
              : CompressedValue();
 }

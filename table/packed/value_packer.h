@@ -24,8 +24,18 @@
 #include "table/packed/known_dictionaries.h"
 #include "table/packed/packed_block.h"
 #include "table/packed/table_dictionaries.h"
+#include "util/coding.h"
 
 namespace lissom {
+
+// The entries of such a data block gain much from their neighbours and from
+// prefix codes, and reads and compactions spend their time on other work. They
+// are therefore neither packed nor given fixed steps.
+inline bool HasSmallEntries(std::string_view raw) {
+  constexpr size_t kMinMeanEntryBytes = 192;
+  return raw.size() <
+         kMinMeanEntryBytes * DecodeFixed32(&raw[DataBlockBytes::kCountAt]);
+}
 
 class ValuePacker {
  public:
@@ -55,9 +65,11 @@ class ValuePacker {
   void UseDictionaries(std::span<const std::string_view> drafts);
   bool saves_space() const { return packing_.saves_space; }
   // For all that the table compresses itself. A smaller saving than 33% is not
-  // worth the time that each read needs to decode it, unless space is short.
-  LeastSaving least_saving() const {
-    return saves_space() ? LeastSaving::kEighth : LeastSaving::kThird;
+  // worth the time that each read needs to decode it, unless space is short or
+  // the data has fixed steps.
+  LeastSaving least_saving(bool has_fixed_steps = false) const {
+    return saves_space() || has_fixed_steps ? LeastSaving::kEighth
+                                            : LeastSaving::kThird;
   }
 
   enum class Content : uint8_t {

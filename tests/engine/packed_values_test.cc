@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "gtest/gtest.h"
 #include "lissom/compaction_filter.h"
@@ -58,6 +59,24 @@ TEST_F(PackedValuesTest, AreNotMadeForLargeTablesOfKeysInOrder) {
   }
   Must(db_->Flush());
   EXPECT_EQ(PackedTables(), 1u);
+}
+
+// Older releases reject a table with this property.
+TEST_F(PackedValuesTest, ATableSaysWhetherItHasFixedSteps) {
+  Open();
+  MakeTable(0);
+  ASSERT_EQ(PackedTables(), 1u);
+  EXPECT_TRUE(FirstProperties().has_fixed_steps);
+  MakeTable(1);
+  Must(db_->CompactRange({}, Key(0), Key(2 * kKeys)));
+  EXPECT_EQ(FirstProperties().codec, Codec::kFrames);
+  EXPECT_TRUE(FirstProperties().has_fixed_steps);
+  ExpectContent(*db_);
+  Must(db_->SetOptions({{"compression", "frames"}}));
+  Must(db_->CompactRange({.rewrite_last_level = true}, {}, {}));
+  EXPECT_EQ(FirstProperties().codec, Codec::kFrames);
+  EXPECT_FALSE(FirstProperties().has_fixed_steps);
+  ExpectContent(*db_);
 }
 
 TEST_F(PackedValuesTest, AreCopiedAlsoForASnapshotAndIntoTheCache) {
@@ -205,12 +224,18 @@ class PackedSpaceTest : public PackedFixture {
     ExpectContent(*db_);
     return packed / framed;
   }
+  // With a `ttl`, Auto() makes frames with the same encoding as packed values.
   void ExpectLittleMore(const std::function<int(int table, int key)>& kind) {
+    const Values values = [&](int table, int key) {
+      return RandomRecord(random_, kind(table, key));
+    };
+    const absl::Duration usual = std::exchange(options_.ttl, absl::Hours(1000));
+    const double framed = BytesWith(Compression::Auto(), values);
+    EXPECT_EQ(PackedTables(), 0u);
+    options_.ttl = usual;
     copies_ = 0;
-    EXPECT_LT(TimesFrames([&](int table, int key) {
-                return RandomRecord(random_, kind(table, key));
-              }),
-              1.35);
+    EXPECT_LT(BytesWith(Compression::Auto(), values), 1.35 * framed);
+    ExpectContent(*db_);
     EXPECT_GT(copies_, 0);
   }
 };
@@ -244,6 +269,18 @@ TEST_F(PackedSpaceTest, ValuesLikeTheirNeighboursAreStoredAsWithFrames) {
       TimesFrames([](int, int key) { return OfGroup(key, 12 * kTables); }),
       1.1);
   EXPECT_EQ(PackedTables(), 0u);
+}
+
+// Packing would take 25% more space than frames, but also than LZ4 or zstd.
+TEST_F(PackedSpaceTest, IsNotMuchLargerThanWithZstd) {
+  const Values values = [this](int, int key) {
+    Random of_group(static_cast<uint64_t>(key / (12 * kTables)));
+    const std::string own = IncompressibleBytes(random_, 250);
+    return IncompressibleBytes(of_group, 80) + own + own;
+  };
+  const double with_zstd = BytesWith(Compression::Zstd(-1), values);
+  EXPECT_LT(BytesWith(Compression::Auto(), values), 1.125 * with_zstd);
+  ExpectContent(*db_);
 }
 
 TEST_F(PackedSpaceTest, NeighboursThatMeetOnlyInCompactionsStaySmall) {

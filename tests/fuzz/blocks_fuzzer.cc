@@ -1,6 +1,6 @@
 // Fuzzes the blocks of tables that are framed or packed. An input is used
-// twice: as a stored block, which must be refused or be safe to read, and as a
-// frame to compress, which must come back. An input that begins like a
+// as a stored block or frame, which must be refused or be safe to read, and as
+// a frame to compress, which must come back. An input that begins like a
 // dictionary is one instead, and a packed block that uses it follows.
 #include <algorithm>
 #include <memory>
@@ -40,8 +40,14 @@ const FrameDictionary& Dictionary() {
   return dictionary;
 }
 
-// Each input is tried with the usual code of the literals, and the flat one.
-bool is_flat = false;
+// Each input is tried with the usual code of the literals, with the flat one,
+// and with fixed steps.
+enum class Variant : uint8_t { kUsual, kFlat, kFixed };
+Variant variant = Variant::kUsual;
+
+FrameDictionary FixedDictionary() {
+  return {.history = Dictionary().history, .encoding = FrameEncoding::kFixed};
+}
 
 template <typename Coder>
 Coder& The() {
@@ -49,7 +55,10 @@ Coder& The() {
   static Coder flat(FrameDictionary{kFlatCode, Dictionary().lengths,
                                     Dictionary().sources,
                                     Dictionary().history});
-  return is_flat ? flat : usual;
+  static Coder fixed(FixedDictionary());
+  return variant == Variant::kUsual  ? usual
+         : variant == Variant::kFlat ? flat
+                                     : fixed;
 }
 
 std::vector<char> WithSlack(std::string_view bytes) {
@@ -110,6 +119,28 @@ void RequireDecodesTo(const FrameDecoder& decoder, std::string_view frame,
                          out.data()) &&
               std::string_view(out.data(), raw.size()) == raw,
           "a frame comes back");
+}
+
+// The first two bytes are the size of the frame, so that no block's checks
+// stand between the input and the decoder.
+void ReadAsFrame(std::string_view input) {
+  if (input.size() < sizeof(uint16_t)) return;
+  const size_t size = DecodeFixed16(input.data());
+  input.remove_prefix(sizeof(uint16_t));
+  const std::vector<char> stored = WithSlack(input);
+  const auto decoded = [&](size_t wanted, char filler) {
+    std::vector<char> out(size + FrameDecoder::kOutputSlack, filler);
+    const bool decodes = The<FrameDecoder>().Decode(
+        {stored.data(), input.size()}, size, wanted, out.data());
+    return decodes ? std::optional(std::string(out.data(), wanted))
+                   : std::nullopt;
+  };
+  const std::optional<std::string> part = decoded(size / 2, 'a');
+  const std::optional<std::string> whole = decoded(size, 'b');
+  Require(!whole.has_value() || (part.has_value() && whole->starts_with(*part)),
+          "a part of a frame is the start of the whole");
+  Require(whole == decoded(size, 'c'),
+          "a frame does not depend on what its buffer had");
 }
 
 void CompressAndDecompress(std::string_view input, bool by_rows) {
@@ -313,7 +344,14 @@ std::vector<std::string> Seeds() {
     }
     std::string raw;
     builder.Finish(&raw);
-    FramedBlockBuilder().Build(The<FrameEncoder>(), raw, &seeds.emplace_back());
+    for (const Variant one : {Variant::kFixed, Variant::kUsual}) {
+      variant = one;
+      FramedBlockBuilder().Build(The<FrameEncoder>(), raw,
+                                 &seeds.emplace_back());
+      AppendFixed32(&seeds.emplace_back(), static_cast<uint32_t>(raw.size()));
+      seeds.back().resize(sizeof(uint16_t));
+      seeds.back() += The<FrameEncoder>().Encode(raw);
+    }
   }
   for (const size_t count : {1, 3, 8}) {
     seeds.push_back(PackedSeed(random, count));
@@ -324,6 +362,8 @@ std::vector<std::string> Seeds() {
   flat.literals = kFlatCode;
   flat.history.resize(16);
   seeds.push_back(flat.Encode() + PackedSeed(random, 3));
+  variant = Variant::kFixed;
+  seeds.push_back(FixedDictionary().Encode() + PackedSeed(random, 4));
   return seeds;
 }
 
@@ -334,10 +374,12 @@ void Fuzz(std::string_view input) {
   }
   ReadAsPackedBlock(input);
   ReadForCopies(UsualFetcher(), input);
-  for (const bool flat : {true, false}) {
-    is_flat = flat;
+  for (const Variant one : {Variant::kFlat, Variant::kFixed, Variant::kUsual}) {
+    variant = one;
     ReadAsBlock(input);
-    CompressAndDecompress(input, /*by_rows=*/flat);
+    ReadAsFrame(input);
+    if (one != Variant::kFlat) CompressAndDecompress(input, /*by_rows=*/false);
+    if (one != Variant::kUsual) CompressAndDecompress(input, /*by_rows=*/true);
   }
 }
 

@@ -14,6 +14,7 @@
 #include "table/block/data_block_builder.h"
 #include "table/frames/flat_code.h"
 #include "tests/support/expect_ok.h"
+#include "tests/support/records.h"
 #include "tests/support/rows.h"
 #include "util/hash.h"
 #include "util/random.h"
@@ -51,12 +52,16 @@ class AutoCompressionTest : public testing::Test {
     return raw;
   }
   void Train(const Values& values, size_t fewer_bytes = 0) {
+    Train(compressor_, values, fewer_bytes);
+  }
+  void Train(BlockCompressor& compressor, const Values& values,
+             size_t fewer_bytes = 0) {
     std::vector<std::string> blocks;
     const size_t wanted = DictionarySampleBytes(Compression::Auto());
     for (size_t bytes = fewer_bytes; bytes < wanted;) {
       bytes += blocks.emplace_back(BlockOf(values)).size();
     }
-    compressor_.Train(
+    compressor.Train(
         std::vector<std::string_view>(blocks.begin(), blocks.end()), false);
   }
   Codec CodecFor(const Values& values) {
@@ -75,6 +80,7 @@ class AutoCompressionTest : public testing::Test {
   Random random_{5};
   const Values rows_ = [this] { return RandomRow(random_); };
   const Values noise_ = [this] { return Noise(random_, 100, 256); };
+  const Values records_ = [this] { return RandomRecord(random_); };
   const Values halves_ = EqualHalves(100);
   BlockCompressor compressor_{Compression::Auto()};
   std::string stored_;
@@ -124,6 +130,47 @@ TEST_F(AutoCompressionTest, GivesRowsFramesThatAreSmallerThanZstd) {
   EXPECT_TRUE(compressor_.has_frames());
   ASSERT_EQ(compressor_.Compress(raw, &stored_), Codec::kFrames);
   EXPECT_LT(stored_.size(), with_zstd * 4 / 5);
+}
+
+TEST_F(AutoCompressionTest, GivesLargeRecordsFixedStepsThatAreSmallerThanZstd) {
+  const std::string raw = BlockOf(records_);
+  ASSERT_EQ(compressor_.Compress(raw, &stored_), Codec::kZstd);
+  const size_t with_zstd = stored_.size();
+  Train(records_);
+  EXPECT_TRUE(compressor_.has_fixed_steps());
+  ASSERT_EQ(compressor_.Compress(raw, &stored_), Codec::kFrames);
+  EXPECT_LT(stored_.size(), with_zstd);
+}
+
+TEST_F(AutoCompressionTest, KeepsCodedFramesWhereSpaceMattersMore) {
+  const auto is_coded = [this](Compression compression,
+                               const std::optional<Packing>& packing,
+                               const Values& values) {
+    BlockCompressor compressor(compression, packing);
+    Train(compressor, values);
+    return compressor.has_frames() && !compressor.has_fixed_steps();
+  };
+  const Compression usual = Compression::Auto();
+  EXPECT_FALSE(is_coded(usual, Packing{}, records_));
+  EXPECT_TRUE(is_coded(Compression::Frames(), std::nullopt, records_));
+  EXPECT_TRUE(is_coded(usual, Packing{.saves_space = true}, records_));
+  EXPECT_TRUE(is_coded(usual, Packing{},
+                       [this] { return RandomRecord(random_, 0, 150); }));
+  // Fixed steps would take twice the space for hexadecimal digits.
+  EXPECT_TRUE(
+      is_coded(usual, Packing{}, [this] { return Noise(random_, 600, 16); }));
+}
+
+// The last 20% of each value repeat its start, which LZ4 would find too.
+TEST_F(AutoCompressionTest, TakesFixedStepsForASavingBelowAThird) {
+  const Values values = [this] {
+    const std::string noise = Noise(random_, 400, 256);
+    return noise + noise.substr(0, 100);
+  };
+  BlockCompressor compressor(Compression::Auto(), Packing{});
+  Train(compressor, values);
+  EXPECT_EQ(compressor.Compress(BlockOf(values), &stored_), Codec::kFrames);
+  EXPECT_TRUE(compressor.has_fixed_steps());
 }
 
 TEST_F(AutoCompressionTest, GivesASmallTableNoDictionary) {
@@ -223,6 +270,16 @@ TEST_F(AutoCompressionTest, TakesZstdWhereAnyBitOfAFrameIsWrong) {
   }
   EXPECT_GT(with_zstd, 3900u);
   EXPECT_EQ(compressor_.frame_check_failures(), with_zstd);
+}
+
+TEST_F(AutoCompressionTest, TakesZstdWhereFixedStepsAreWrong) {
+  Train(records_);
+  ASSERT_TRUE(compressor_.has_fixed_steps());
+  // A literal is wrong, which only the comparison can notice.
+  FrameEncoder::tamper = [](std::span<char> frame) { frame[3] ^= 1; };
+  const absl::Cleanup restore = [] { FrameEncoder::tamper = nullptr; };
+  EXPECT_EQ(CodecFor(records_), Codec::kZstd);
+  EXPECT_EQ(compressor_.frame_check_failures(), 1u);
 }
 #endif  // LISSOM_CHECKS
 

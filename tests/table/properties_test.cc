@@ -31,6 +31,24 @@ TEST(TableProperties, OnlyTheBlockOfRangeDeletesMayBeLargerThanOthers) {
       IsRead(&TableProperties::range_deletes, kMaxRangeDeletesSize + 1));
 }
 
+TEST(TableProperties, FixedStepsHaveAnOddTagSoThatOlderReleasesRejectThem) {
+  TableProperties properties;
+  std::string plain;
+  properties.AppendTo(&plain);
+  properties.has_fixed_steps = true;
+  std::string bytes;
+  properties.AppendTo(&bytes);
+  EXPECT_EQ(bytes, plain + "\x2d\x01\x01");
+  for (const std::string& stored : {plain, bytes}) {
+    TableProperties read;
+    EXPECT_FALSE(read.Decode(stored));
+    EXPECT_EQ(read.has_fixed_steps, stored == bytes);
+  }
+  for (const size_t kept : {1u, 2u}) {
+    EXPECT_TRUE(TableProperties().Decode(bytes.substr(0, plain.size() + kept)));
+  }
+}
+
 // Earlier releases skip even tags, so they can read tables with these.
 TEST(TableProperties, PrefixesAndReplacedTablesAreOptional) {
   TableProperties properties;

@@ -7,11 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "gtest/gtest.h"
 #include "table/frames/flat_code.h"
 #include "table/frames/frame_encoder.h"
 #include "tests/support/flip_bit.h"
 #include "tests/support/test_env.h"
+#include "util/coding.h"
 
 namespace lissom::frame_decoder_test {
 namespace {
@@ -57,7 +59,7 @@ struct Coder {
   std::unique_ptr<FrameDecoder> decoder;
 };
 
-Coder RandomCoder(Random& random) {
+Coder RandomCoder(Random& random, FrameEncoding encoding) {
   std::vector<std::string> texts(random.Uniform(80));
   for (std::string& text : texts) {
     text = RandomBytes(random, 1 + random.Uniform(600));
@@ -68,13 +70,19 @@ Coder RandomCoder(Random& random) {
   history.resize(std::min(history.size(), kMaxHistoryBytes));
   FrameDictionary dictionary = TrainFrameDictionary(samples, history);
   if (random.OneIn(3)) dictionary.literals = kFlatCode;
+  dictionary.encoding = encoding;
   return Coder(dictionary);
 }
 
-TEST(Frames, ComeBackWholeAndInPart) {
+class EncodingTest : public testing::TestWithParam<FrameEncoding> {};
+INSTANTIATE_TEST_SUITE_P(Frames, EncodingTest,
+                         testing::Values(FrameEncoding::kCoded,
+                                         FrameEncoding::kFixed));
+
+TEST_P(EncodingTest, ComeBackWholeAndInPart) {
   Random random(TestSeed());
   for (uint64_t round = 0; round < Scaled(100); ++round) {
-    const Coder coder = RandomCoder(random);
+    const Coder coder = RandomCoder(random, GetParam());
     for (int i = 0; i < 30; ++i) {
       const size_t size = kMaxFrameBytes >> random.Uniform(16);
       const std::string frame = RandomBytes(
@@ -91,10 +99,10 @@ TEST(Frames, ComeBackWholeAndInPart) {
 }
 
 // Each row is the one before it, with a few changes.
-TEST(Frames, ComeBackFromTheSearchByRows) {
+TEST_P(EncodingTest, ComeBackFromTheSearchByRows) {
   Random random(TestSeed());
   for (uint64_t round = 0; round < Scaled(100); ++round) {
-    const Coder coder = RandomCoder(random);
+    const Coder coder = RandomCoder(random, GetParam());
     for (int i = 0; i < 30; ++i) {
       const size_t limit = kMaxFrameBytes >> random.Uniform(8);
       const bool are_equal = random.OneIn(2);
@@ -141,10 +149,11 @@ TEST(Frames, HaveFlatLiteralsAsTheirPrefixCodeSays) {
 
 // The dictionary expects only one literal and no match, so all else gets the
 // longest codes.
-TEST(Frames, HaveRoomForTheWorstInput) {
+TEST_P(EncodingTest, HaveRoomForTheWorstInput) {
   Random random(TestSeed());
   FrameDictionary dictionary = TrainFrameDictionary({}, "");
   dictionary.literals = ChooseCodeLengths({1000}, kLiteralCodeBits);
+  dictionary.encoding = GetParam();
   const Coder coder(dictionary);
   std::string noise(kMaxFrameBytes, '\0');
   for (char& byte : noise) byte = static_cast<char>(1 + random.Uniform(99));
@@ -158,23 +167,30 @@ TEST(Frames, HaveRoomForTheWorstInput) {
   }
 }
 
-TEST(Frames, UseTheHistory) {
+TEST_P(EncodingTest, UseTheHistory) {
   const std::string_view phrase = "a phrase that every row of the table has";
-  const Coder coder(TrainFrameDictionary({&phrase, 1}, std::string(phrase)));
+  FrameDictionary dictionary =
+      TrainFrameDictionary({&phrase, 1}, std::string(phrase));
+  dictionary.encoding = GetParam();
+  const Coder coder(dictionary);
   EXPECT_LE(coder.encoder->Encode(phrase).size(), 8u);
 }
 
-TEST(Frames, DamageIsRefusedOrStaysInBounds) {
+TEST_P(EncodingTest, DamageIsRefusedOrStaysInBounds) {
   Random random(TestSeed());
   uint64_t refused = 0;
   for (uint64_t round = 0; round < Scaled(30); ++round) {
-    const Coder coder = RandomCoder(random);
+    const Coder coder = RandomCoder(random, GetParam());
     for (int i = 0; i < 300; ++i) {
       const std::string frame = RandomBytes(random, 1 + random.Uniform(500),
                                             coder.dictionary.history);
       std::string stored(coder.encoder->Encode(frame));
       const size_t size = frame.size();
-      ASSERT_FALSE(Decoded(*coder.decoder, stored + '\0', size, size + 1));
+      // Fixed steps are counted from the end, so one more byte changes them
+      // all.
+      ASSERT_FALSE(GetParam() == FrameEncoding::kCoded
+                       ? Decoded(*coder.decoder, stored + '\0', size, size + 1)
+                       : Decoded(*coder.decoder, stored, size + 1, size + 1));
       FlipRandomBit(stored[random.Uniform(stored.size())], random);
       if (random.OneIn(4)) stored.resize(random.Uniform(stored.size()));
       refused += Decoded(*coder.decoder, stored, size, size) ? 0 : 1;
@@ -183,9 +199,151 @@ TEST(Frames, DamageIsRefusedOrStaysInBounds) {
   EXPECT_GT(refused, 30u);
 }
 
+TEST_P(EncodingTest, LongRunsTakeLessThanOnePercent) {
+  FrameDictionary dictionary = TrainFrameDictionary({}, "");
+  dictionary.encoding = GetParam();
+  const Coder coder(dictionary);
+  for (const std::string_view period : {"0", "abc", "a period of twenty b"}) {
+    std::string frame;
+    while (frame.size() < 16'000) frame += period;
+    const std::string_view stored = coder.encoder->Encode(frame);
+    EXPECT_LT(stored.size(), frame.size() / 100) << period;
+    EXPECT_EQ(Decoded(*coder.decoder, stored, frame.size(), frame.size()),
+              frame);
+  }
+}
+
+Coder FixedCoder(const std::string& history) {
+  return Coder({.history = history, .encoding = FrameEncoding::kFixed});
+}
+
+// The examples of table/FORMAT.md.
+TEST(FixedSteps, HaveTheBytesOfTheirFormat) {
+  const Coder coder = FixedCoder("a value of ");
+  EXPECT_EQ(absl::BytesToHexString(coder.dictionary.Encode()),
+            "6469633213000000612076616c7565206f6620");
+  std::string frame = "a value of ";
+  for (int i = 0; i < 21; ++i) frame += "12";
+  EXPECT_EQ(
+      absl::BytesToHexString(std::string(coder.encoder->Encode(frame + "!"))),
+      "0231322821b00000f22d00");
+}
+
+// Follows table/FORMAT.md byte by byte. nullopt: the frame is malformed.
+std::optional<std::string> SlowlyDecoded(const std::string& history,
+                                         std::string_view in) {
+  Decoder header(in);
+  uint64_t steps = 0;
+  if (!header.ReadVarint64(&steps) || 3 * steps > header.rest().size())
+    return std::nullopt;
+  const size_t steps_at = header.rest().size() - 3 * steps;
+  Decoder literals(header.rest().substr(0, steps_at));
+  std::string window = history;
+  for (size_t i = 0; i < steps; ++i) {
+    const uint32_t step = DecodeFixed32(
+        (std::string(header.rest().substr(steps_at + 3 * i, 3)) + '\0').data());
+    uint64_t count = step % 16;
+    uint64_t match = step / 16 % 32;
+    const size_t from = step / 512;
+    std::string_view bytes;
+    if ((count == 15 && !literals.ReadVarint64(&count)) ||
+        !literals.ReadBytes(count, &bytes) ||
+        (match == 31 && !literals.ReadVarint64(&match)) || match > 1279) {
+      return std::nullopt;
+    }
+    window += bytes;
+    if (from >= window.size() && match > 0) return std::nullopt;
+    for (size_t at = from; at < from + match; ++at) {
+      const bool is_behind_history =
+          from < history.size() && at >= history.size();
+      window += is_behind_history ? '\0' : window[at];
+    }
+  }
+  return window.substr(history.size()).append(literals.rest());
+}
+
+// Returns steps that no encoder would make, and of which a few are wrong.
+std::string ArbitrarySteps(Random& random, size_t history_size, size_t* size) {
+  const size_t count = random.Uniform(size_t{1} << random.Uniform(7));
+  std::string literals;
+  std::string steps;
+  *size = 0;
+  for (size_t i = 0; i < count; ++i) {
+    const size_t copied = 1 + random.Uniform(random.OneIn(9) ? 200 : 16);
+    const size_t match = 1 + random.Uniform(random.OneIn(40) ? 1300 : 36);
+    if (copied >= 15) AppendVarint64(&literals, copied);
+    literals += RandomBytes(random, copied);
+    if (match >= 31) AppendVarint64(&literals, match);
+    const size_t reach = history_size + *size + copied;
+    const size_t from = random.OneIn(200)
+                            ? reach + random.Uniform(40)
+                            : reach - 1 -
+                                  random.Uniform(std::min(
+                                      reach, size_t{2} << random.Uniform(14)));
+    AppendFixed32(&steps, static_cast<uint32_t>(
+                              std::min<size_t>(copied, 15) +
+                              16 * std::min<size_t>(match, 31) + 512 * from));
+    steps.pop_back();
+    *size += copied + match;
+  }
+  const std::string rest = RandomBytes(random, random.Uniform(20));
+  *size += rest.size();
+  std::string stored;
+  AppendVarint64(&stored, count);
+  return stored + literals + rest + steps;
+}
+
+TEST(FixedSteps, AreDecodedOrRejectedAsTheFormatSays) {
+  Random random(TestSeed());
+  uint64_t accepted = 0;
+  uint64_t rejected = 0;
+  for (uint64_t round = 0; round < Scaled(50); ++round) {
+    const std::string history =
+        RandomBytes(random, kMaxHistoryBytes >> random.Uniform(15));
+    const Coder coder = FixedCoder(history);
+    for (int i = 0; i < 200; ++i) {
+      size_t size = 0;
+      std::string stored = ArbitrarySteps(random, history.size(), &size);
+      const bool is_flipped = random.OneIn(3);
+      if (is_flipped)
+        FlipRandomBit(stored[random.Uniform(stored.size())], random);
+      if (random.OneIn(9)) size = random.Uniform(size + 20);
+      std::optional<std::string> expected = SlowlyDecoded(history, stored);
+      if (expected.has_value() && expected->size() != size) expected.reset();
+      const std::optional<std::string> read =
+          Decoded(*coder.decoder, stored, size, size);
+      // A flip may make a varint too long or a match empty, which is malformed.
+      ASSERT_TRUE(is_flipped || read.has_value() == expected.has_value());
+      if (read.has_value()) {
+        ASSERT_EQ(read, expected);
+        const size_t wanted = random.Uniform(size + 1);
+        ASSERT_EQ(Decoded(*coder.decoder, stored, size, wanted),
+                  expected->substr(0, wanted));
+      }
+      ++(read.has_value() ? accepted : rejected);
+    }
+  }
+  EXPECT_GT(accepted, rejected);
+  EXPECT_GT(rejected, accepted / 10);
+}
+
+TEST(FrameDictionaries, WithFixedStepsAreRejectedIfCutShortOrTooLong) {
+  const std::string bytes =
+      FixedCoder(std::string(kMaxHistoryBytes, 'h')).dictionary.Encode();
+  EXPECT_EQ(FrameDictionary::Decode(bytes)->encoding, FrameEncoding::kFixed);
+  for (size_t size = 0; size < bytes.size(); size += 1 + size / 8) {
+    EXPECT_FALSE(FrameDictionary::Decode(bytes.substr(0, size))) << size;
+  }
+  const FrameDictionary longer = {
+      .history = std::string(kMaxHistoryBytes + 1, 'h'),
+      .encoding = FrameEncoding::kFixed};
+  EXPECT_FALSE(FrameDictionary::Decode(longer.Encode()));
+}
+
 TEST(FrameDictionaries, AreRefusedIfCutShortOrWithAWrongCode) {
   Random random(TestSeed());
-  const std::string bytes = RandomCoder(random).dictionary.Encode();
+  const std::string bytes =
+      RandomCoder(random, FrameEncoding::kCoded).dictionary.Encode();
   for (size_t size = 0; size < bytes.size(); size += 1 + size / 8) {
     EXPECT_FALSE(FrameDictionary::Decode(bytes.substr(0, size))) << size;
   }

@@ -60,6 +60,21 @@ TEST_F(DictionaryChooserTest, FewValuesGetOnlyAKnownDictionary) {
   EXPECT_TRUE(of_table_->Has(*trained));
 }
 
+// Releases up to 0.8.0 have trained only coded dictionaries.
+TEST_F(DictionaryChooserTest, ReplacesACodedDictionaryOnceAndDoesNotGoBack) {
+  packing_.saves_space = true;
+  const SharedDictionary coded = BeginTable(0)->shared_from_this();
+  ASSERT_EQ(coded->encoding(), FrameEncoding::kCoded);
+  // After an open, the usual share of a dictionary is not known.
+  packing_ = {.known = std::make_shared<KnownDictionaries>(),
+              .pool = packing_.pool};
+  packing_.known->Use({.dictionary = coded});
+  const ValueDictionary* const fixed = BeginTable(0);
+  EXPECT_EQ(fixed->encoding(), FrameEncoding::kFixed);
+  EXPECT_EQ(AddBlocks(0, 600), fixed);
+  EXPECT_EQ(BeginTable(0), fixed);
+}
+
 TEST_F(DictionaryChooserTest, TrainsOnlyForOtherValuesAndGoesBackQuickly) {
   const ValueDictionary* const first = BeginTable(0);
   ASSERT_NE(first, nullptr);

@@ -112,11 +112,67 @@ TEST_F(ValuePackerTest, ToSaveSpaceItPassesCopiesOnButPacksNothingNew) {
   EXPECT_EQ(again, packed);
 }
 
+// The last 20% of each value repeat its start, which LZ4 would find too.
+TEST_F(ValuePackerTest, PacksWithFixedStepsWhatSavesAnEighth) {
+  DataBlockBuilder builder;
+  for (int i = 0; i < 400; ++i) {
+    const std::string key = std::to_string(1000 + i);
+    const std::string noise = IncompressibleBytes(random_, 400);
+    builder.Add({key, PackTrailer(1, EntryKind::kPut)}, KeyHash(key),
+                noise + noise.substr(0, 100));
+  }
+  builder.Finish(&draft_);
+  const std::string_view drafts[] = {draft_};
+  packer_.UseDictionaries(drafts);
+  ASSERT_EQ(packer_.Take(draft_), Content::kNewValues);
+  std::string packed;
+  ASSERT_TRUE(packer_.Pack(&packed));
+  EXPECT_EQ(packer_.dictionaries()[0]->encoding(), FrameEncoding::kFixed);
+}
+
+TEST_F(ValuePackerTest, CopiesCodedValuesBesideNewOnesWithFixedSteps) {
+  const SharedDictionary coded = DictionaryWith("");
+  packing_.known->Use({.dictionary = coded});
+  const std::string value(3000, 'v');
+  const auto encoder =
+      std::make_unique<FrameEncoder>(*FrameDictionary::Decode(coded->bytes()));
+  const CompressedValue copy = {.size = value.size(),
+                                .bytes = encoder->Encode(value),
+                                .dictionary = coded.get()};
+  ASSERT_TRUE(packer_.TakesCopy(copy));
+  Train(packer_);
+  DataBlockBuilder keys;
+  keys.Add({"a", PackTrailer(1, EntryKind::kPut)}, KeyHash("a"), "");
+  keys.Add({"b", PackTrailer(1, EntryKind::kPut)}, KeyHash("b"),
+           RandomRecord(random_));
+  std::string key_block;
+  keys.Finish(&key_block);
+  PackedBlockBuilder builder;
+  builder.Add(0, copy);
+  builder.Finish(key_block, &draft_);
+
+  ASSERT_EQ(packer_.Take(draft_), Content::kNewValues);
+  std::string packed;
+  ASSERT_TRUE(packer_.Pack(&packed));
+  PackedBlock block;
+  ASSERT_FALSE(block.Parse(packed, packer_.dictionaries()));
+  EXPECT_EQ(block.values()[0].bytes, copy.bytes);
+  EXPECT_EQ(block.values()[0].dictionary, coded.get());
+  EXPECT_EQ(block.values()[1].dictionary->encoding(), FrameEncoding::kFixed);
+}
+
 // Prefix codes save about 30% of these bytes, as of YCSB's records.
 TEST_F(ValuePackerTest, PacksNoValueThatSavesLessThanAThird) {
   TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/48);
   std::string packed;
   EXPECT_FALSE(packer_.Pack(&packed));
+}
+
+TEST_F(ValuePackerTest, KeepsPrefixCodesForHexadecimalDigits) {
+  TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/16);
+  std::string packed;
+  ASSERT_TRUE(packer_.Pack(&packed));
+  EXPECT_LT(packed.size(), draft_.size() * 3 / 5);
 }
 
 // Releases up to 0.7.0 also packed values with such a saving.
