@@ -72,6 +72,12 @@ class Session {
  public:
   virtual ~Session() = default;
 
+  // Sends all later changes and reads to this column family, whatever their
+  // keys are. Requires: the engine was opened with more than `index` families.
+  virtual absl::Status UseFamily(size_t /*index*/) {
+    return absl::UnimplementedError("the engine has no column families");
+  }
+
   // Changes are collected until Commit applies them, atomically.
   virtual void Put(std::string_view key, std::string_view value) = 0;
   virtual void Delete(std::string_view key) = 0;

@@ -82,8 +82,16 @@ class LissomSession final : public Session {
   // `families` has the default one alone, or all that share the keys.
   LissomSession(DB& db, const Families& families,
                 const LissomSettings& settings)
-      : db_(db), families_(families), disable_wal_(settings.disable_wal) {
+      : db_(db),
+        all_families_(families),
+        families_(families),
+        disable_wal_(settings.disable_wal) {
     read_options_.verify_checksums = settings.verify_checksums;
+  }
+
+  absl::Status UseFamily(size_t index) override {
+    families_ = std::span(all_families_).subspan(index, 1);
+    return absl::OkStatus();
   }
 
   void Put(std::string_view key, std::string_view value) override {
@@ -203,7 +211,7 @@ class LissomSession final : public Session {
     return status;
   }
 
-  bool one_family() const { return families_.size() == 1; }
+  bool one_family() const { return all_families_.size() == 1; }
   const ColumnFamily& Family(std::string_view key) const {
     return families_[FamilyOf(key, families_.size())];
   }
@@ -234,7 +242,8 @@ class LissomSession final : public Session {
   }
 
   DB& db_;
-  const Families& families_;
+  const Families& all_families_;
+  std::span<const ColumnFamily> families_;  // Those that share the keys now.
   const bool disable_wal_;
   ReadOptions read_options_;
   WriteBatch batch_;
