@@ -32,7 +32,7 @@ endif()
 # What is measured and when, and the processes that do it.
 lissom_library(compare_driver
   SRCS host.cc measure.cc offered_load.cc real_data.cc real_workloads.cc shape_client.cc shapes.cc
-       transfers.cc volume.cc volume_calls.cc volume_load.cc
+       transfers.cc value_shapes.cc volume.cc volume_calls.cc volume_load.cc
   COLD calibrate.cc child.cc compare.cc compare_features.cc compare_flags.cc
        compare_full.cc compare_latency.cc compare_reads.cc compare_real.cc compare_shapes.cc
        compare_transactions.cc compare_uncached.cc compare_writers.cc compare_writes.cc

@@ -43,8 +43,8 @@ absl::Status CompareReal(Bench& bench, Voice& voice, Result* result);
 // The shapes of programs (shapes.h). One whose source is missing is left out,
 // with a note. kInternal: two runs of a phase have read different bytes.
 absl::Status CompareShapes(Bench& bench, Voice& voice, Result* result);
-// Runs the part `deep`, `cold` or `sized`, as CompareShapes runs a shape. If
-// the disk has no room for it, it is left out, with a note.
+// Runs ShapesOfPart(part), as CompareShapes runs its shapes. If the disk has no
+// room for one, it is left out, with a note.
 absl::Status CompareServerShape(const std::string& part, Bench& bench,
                                 Voice& voice, Result* result);
 // Puts of 1 to 64 threads, until the database has settled.

@@ -87,16 +87,17 @@ Flag List(std::string name, std::string help,
 constexpr uint64_t kMaxKeyCount = 1'000'000'000;
 constexpr uint64_t kMegabyte = 1'000'000;
 
-// The last six are those of --full; the standard comparison has `large`, too.
+// The last seven are those of --full; the standard comparison has `large`, too.
 const std::vector<std::string>& PartNames() {
   static const std::vector<std::string>& names = *new std::vector<std::string>{
-      "write",    "read",     "latency", "local_latency", "transactions",
-      "uncached", "real",     "shapes",  "deep",          "cold",
-      "writers",  "ycsb",     "sized",   "sustained",     "large",
-      "beyond",   "features", "sizes",   "tails"};
+      "write",     "read",  "latency", "local_latency", "transactions",
+      "uncached",  "real",  "shapes",  "deep",          "cold",
+      "writers",   "ycsb",  "sized",   "text",          "library",
+      "sustained", "large", "beyond",  "features",      "sizes",
+      "tails",     "huge"};
   return names;
 }
-constexpr size_t kPartsOfAll = 13;
+constexpr size_t kPartsOfAll = 15;
 
 std::vector<Flag> TableOf(CompareFlags& flags) {
   const auto mode = [&flags](Mode mode) {
@@ -148,7 +149,7 @@ std::vector<Flag> TableOf(CompareFlags& flags) {
       Factor(
           "shape_scale",
           "multiplies the counts of shapes, deep, cold, writers, ycsb, sized, "
-          "sizes and tails; the standard is 1",
+          "text, library, sizes, tails and huge; the standard is 1",
           0.001, 100, &flags.shape_scale),
       Text("contents", "a file",
            "Debian's Contents index, unpacked, for the shape paths",
@@ -359,6 +360,7 @@ Plan PlanOf(const CompareFlags& flags) {
     if (!has("real")) plan.real_bytes = 0;
     if (!has("shapes")) plan.shapes.clear();
     plan.server_parts = ServerParts();
+    plan.server_parts.emplace_back("huge");
     std::erase_if(plan.server_parts, std::not_fn(has));
     if (!has("sizes")) plan.size_factors.clear();
     if (!has("tails")) plan.tails_rate = 0;

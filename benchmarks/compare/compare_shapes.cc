@@ -1,5 +1,5 @@
-// The parts `shapes`, `deep`, `cold`, `sized`, `sizes` and `tails`: each run
-// has its own process and an empty directory.
+// The parts that run shapes (shapes.h), and the part `tails`. Each run has its
+// own process and an empty directory.
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
@@ -265,7 +265,7 @@ absl::Status MeasureShapeOfPart(const std::string& part, const Shape& shape,
   const ShapeTask task{
       .shape = shape,
       .scale = plan.shape_scale,
-      .rounds = plan.shape_rounds,
+      .rounds = bytes > kMaxRepeatedBytes ? 1 : plan.shape_rounds,
       .records = records.get(),
       .id = shape.name,
       .title = shape.name,
@@ -387,13 +387,9 @@ absl::Status CompareServerShape(const std::string& part, Bench& bench,
                      " was left out: it runs only on lissom and rocksdb."));
     return absl::OkStatus();
   }
-  if (part != "sized") {
-    LISSOM_ASSIGN_OR_RETURN(const Shape* shape, FindShape(part));
-    return MeasureShapeOfPart(part, *shape, bench, voice, *result);
-  }
-  for (const Shape& shape : SizedShapes()) {
+  for (const Shape* shape : ShapesOfPart(part)) {
     LISSOM_RETURN_IF_ERROR(
-        MeasureShapeOfPart(part, shape, bench, voice, *result));
+        MeasureShapeOfPart(part, *shape, bench, voice, *result));
   }
   return absl::OkStatus();
 }

@@ -39,6 +39,8 @@ struct ShapeSettings {
   size_t write_buffer_size = 0;  // 0: the engine's default.
   // Level 1 holds four such tables. 0: both sizes are the engine's defaults.
   uint64_t table_size = 0;
+  // With several, the database must be fresh. See Session::UseFamily.
+  size_t column_families = 1;
 };
 
 struct EngineSettings {

@@ -44,6 +44,7 @@ class VersionedKeysComparator final : public Comparator {
 
 void SetLissomShape(const ShapeSettings& shape, LissomSettings& lissom) {
   lissom.disable_wal = shape.disable_wal;
+  lissom.column_families = shape.column_families;
   if (shape.write_buffer_size > 0) {
     lissom.options.write_buffer_size = shape.write_buffer_size;
   }

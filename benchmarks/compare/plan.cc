@@ -17,8 +17,8 @@ std::string_view ModeName(Mode mode) {
 }
 
 const std::vector<std::string>& ServerParts() {
-  static const std::vector<std::string>& names =
-      *new std::vector<std::string>{"deep", "cold", "writers", "ycsb", "sized"};
+  static const std::vector<std::string>& names = *new std::vector<std::string>{
+      "deep", "cold", "writers", "ycsb", "sized", "text", "library"};
   return names;
 }
 
@@ -84,6 +84,7 @@ Plan PlanFor(Mode mode) {
       plan.feature_keys = 4'000'000;
       plan.size_factors = {1, 6, 18};
       plan.tails_rate = 15'000;
+      plan.server_parts.emplace_back("huge");
       [[fallthrough]];
     case Mode::kStandard:
       plan.writers = {"lissom-mapped"};

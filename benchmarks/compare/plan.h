@@ -81,8 +81,8 @@ struct Plan {
   double shape_scale = 1;
   uint64_t shape_rounds = 3;
   std::string contents_index = {};  // A file, for the shape `paths`.
-  // Which of the parts `deep`, `cold`, `writers`, `ycsb` and `sized` run. They
-  // have the scale and the rounds of the shapes.
+  // Which of ServerParts() run, and whether `huge` does. They have the scale
+  // and the rounds of the shapes.
   std::vector<std::string> server_parts = {};
   std::vector<std::string> ycsb_engines = {"lissom", "rocksdb"};
   // Those that only a full comparison has.
@@ -100,7 +100,7 @@ struct Plan {
 
 Plan PlanFor(Mode mode);
 
-// The possible values of Plan::server_parts.
+// The values of Plan::server_parts in the standard comparison.
 const std::vector<std::string>& ServerParts();
 
 // The engines, then the readers.

@@ -33,8 +33,8 @@ struct Sample {
 };
 
 // One question, asked of each engine in turn. Its unit is operations a second;
-// in the groups "shapes", "sizes", "deep" and "sized" that is a second of
-// processor time.
+// in the groups "shapes", "sizes", "deep", "sized", "text" and "library" that
+// is a second of processor time.
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
@@ -172,7 +172,7 @@ struct Result {
   std::vector<Memory> memory;
   std::vector<ShapeBytes> shape_bytes;   // The runs of a shape are together.
   std::vector<ShapeBytes> size_bytes;    // The same for the part `sizes`.
-  std::vector<ShapeBytes> server_bytes;  // For `deep`, `cold` and `sized`.
+  std::vector<ShapeBytes> server_bytes;  // For ShapesOfPart (shapes.h).
   std::vector<JavaJob> java_jobs;
   std::vector<std::string> notes;  // What was left out or fell short, and why.
 };

@@ -218,23 +218,34 @@ class RocksDbCursor final : public Cursor {
   const std::unique_ptr<rocksdb::Iterator> it_;
 };
 
+// The default column family comes first.
+using RocksDbFamilies = std::vector<rocksdb::ColumnFamilyHandle*>;
+
 class RocksDbSession final : public Session {
  public:
-  RocksDbSession(rocksdb::DB& db, const EngineSettings& settings)
+  RocksDbSession(rocksdb::DB& db, const RocksDbFamilies& families,
+                 const EngineSettings& settings)
       : db_(db),
+        families_(families),
+        read_family_(families.front()),
         transactions_(settings.transactions),
         disable_wal_(settings.shape.has_value() &&
                      settings.shape->disable_wal) {}
 
+  absl::Status UseFamily(size_t index) override {
+    read_family_ = write_family_ = families_[index];
+    return absl::OkStatus();
+  }
+
   void Put(std::string_view key, std::string_view value) override {
-    Collected(batch_.Put(ToSlice(key), ToSlice(value)));
+    Collected(batch_.Put(write_family_, ToSlice(key), ToSlice(value)));
   }
   void Delete(std::string_view key) override {
-    Collected(batch_.Delete(ToSlice(key)));
+    Collected(batch_.Delete(write_family_, ToSlice(key)));
   }
   absl::Status DeleteRange(std::string_view begin,
                            std::string_view end) override {
-    Collected(batch_.DeleteRange(ToSlice(begin), ToSlice(end)));
+    Collected(batch_.DeleteRange(write_family_, ToSlice(begin), ToSlice(end)));
     return absl::OkStatus();
   }
 
@@ -253,7 +264,7 @@ class RocksDbSession final : public Session {
     QuietThread();
     value_.Reset();
     const rocksdb::Status status =
-        db_.Get(read_, db_.DefaultColumnFamily(), ToSlice(key), &value_);
+        db_.Get(read_, read_family_, ToSlice(key), &value_);
     if (status.IsNotFound()) return Found{};
     LISSOM_RETURN_IF_ERROR(ToStatus(status));
     return Found{.entries = 1, .bytes = key.size() + value_.size()};
@@ -270,7 +281,7 @@ class RocksDbSession final : public Session {
       values_ = std::vector<rocksdb::PinnableSlice>(keys.size());
       statuses_.resize(keys.size());
     }
-    db_.MultiGet(read_, db_.DefaultColumnFamily(), keys.size(), slices_.data(),
+    db_.MultiGet(read_, read_family_, keys.size(), slices_.data(),
                  values_.data(), statuses_.data());
     Found found;
     for (size_t i = 0; i < keys.size(); ++i) {
@@ -287,7 +298,8 @@ class RocksDbSession final : public Session {
 
   absl::StatusOr<std::unique_ptr<Cursor>> NewCursor() override {
     QuietThread();
-    return std::make_unique<RocksDbCursor>(db_.NewIterator(read_));
+    return std::make_unique<RocksDbCursor>(
+        db_.NewIterator(read_, read_family_));
   }
 
   absl::StatusOr<std::unique_ptr<Cursor>> NewPrefixCursor(
@@ -295,7 +307,8 @@ class RocksDbSession final : public Session {
     QuietThread();
     rocksdb::ReadOptions options;
     options.prefix_same_as_start = true;
-    return std::make_unique<RocksDbCursor>(db_.NewIterator(options));
+    return std::make_unique<RocksDbCursor>(
+        db_.NewIterator(options, read_family_));
   }
 
   absl::StatusOr<bool> Transact(Transactions kind,
@@ -330,12 +343,13 @@ class RocksDbSession final : public Session {
       for (size_t i = 0; i < keys.size(); ++i) {
         const std::string& key = keys[i];
         value_.Reset();
-        rocksdb::Status done = transaction_->GetForUpdate(
-            read, db_.DefaultColumnFamily(), key, &value_);
+        rocksdb::Status done =
+            transaction_->GetForUpdate(read, read_family_, key, &value_);
         if (done.ok() || done.IsNotFound()) {
           const std::string_view old_value =
               done.ok() ? ToView(value_) : std::string_view();
-          done = transaction_->Put(key, ToSlice(change(i, old_value)));
+          done = transaction_->Put(write_family_, key,
+                                   ToSlice(change(i, old_value)));
         }
         if (!done.ok()) return done;
       }
@@ -380,6 +394,10 @@ class RocksDbSession final : public Session {
   }
 
   rocksdb::DB& db_;
+  const RocksDbFamilies& families_;
+  rocksdb::ColumnFamilyHandle* read_family_;
+  // Null stands for the default family, which is RocksDB's fastest way.
+  rocksdb::ColumnFamilyHandle* write_family_ = nullptr;
   const std::optional<Transactions> transactions_;
   const bool disable_wal_;
   std::unique_ptr<rocksdb::Transaction> transaction_;
@@ -415,16 +433,26 @@ class RocksDbTableWriter final : public TableWriter {
 class RocksDbEngine final : public Engine {
  public:
   RocksDbEngine(rocksdb::DB* db, EngineSettings settings)
-      : db_(db), settings_(std::move(settings)) {}
+      : db_(db),
+        families_({db->DefaultColumnFamily()}),
+        settings_(std::move(settings)) {}
+
+  absl::Status AddFamily(const rocksdb::Options& options) {
+    rocksdb::ColumnFamilyHandle* family = nullptr;
+    LISSOM_RETURN_IF_ERROR(ToStatus(db_->CreateColumnFamily(
+        options, absl::StrCat(families_.size()), &family)));
+    families_.push_back(created_.emplace_back(family).get());
+    return absl::OkStatus();
+  }
 
   std::string_view name() const override { return "rocksdb"; }
 
   std::unique_ptr<Session> NewSession() override {
-    return std::make_unique<RocksDbSession>(*db_, settings_);
+    return std::make_unique<RocksDbSession>(*db_, families_, settings_);
   }
 
   absl::Status Flush() override {
-    return ToStatus(db_->Flush(rocksdb::FlushOptions()));
+    return ToStatus(db_->Flush(rocksdb::FlushOptions(), families_));
   }
 
   // 7.8 has no call that waits. Twice quiet: between the end of a flush and
@@ -436,12 +464,14 @@ class RocksDbEngine final : public Engine {
     for (int quiet = 0; quiet < 2;) {
       uint64_t busy = 0;
       for (const std::string_view name : kBusy) {
-        uint64_t value = 0;
-        if (!db_->GetIntProperty(ToSlice(name), &value)) {
-          return absl::InternalError(
-              absl::StrCat("rocksdb has no property ", ToAbsl(name)));
+        for (rocksdb::ColumnFamilyHandle* const family : families_) {
+          uint64_t value = 0;
+          if (!db_->GetIntProperty(family, ToSlice(name), &value)) {
+            return absl::InternalError(
+                absl::StrCat("rocksdb has no property ", ToAbsl(name)));
+          }
+          busy += value;
         }
-        busy += value;
       }
       quiet = busy == 0 ? quiet + 1 : 0;
       std::this_thread::sleep_for(std::chrono::milliseconds(5));
@@ -521,6 +551,7 @@ class RocksDbEngine final : public Engine {
 
   absl::Status Close() override {
     if (db_ == nullptr) return absl::OkStatus();
+    created_.clear();
     const rocksdb::Status status = db_->Close();
     db_.reset();
     return ToStatus(status);
@@ -528,6 +559,8 @@ class RocksDbEngine final : public Engine {
 
  private:
   std::unique_ptr<rocksdb::DB> db_;
+  std::vector<std::unique_ptr<rocksdb::ColumnFamilyHandle>> created_;
+  RocksDbFamilies families_;
   const EngineSettings settings_;
 };
 
@@ -572,7 +605,13 @@ absl::StatusOr<std::unique_ptr<Engine>> OpenRocksDb(
   }
   rocksdb::DB* db = nullptr;
   LISSOM_RETURN_IF_ERROR(ToStatus(OpenFor(settings, options, &db)));
-  return std::make_unique<RocksDbEngine>(db, settings);
+  auto engine = std::make_unique<RocksDbEngine>(db, settings);
+  const size_t families =
+      settings.shape.value_or(ShapeSettings()).column_families;
+  for (size_t i = 1; i < families; ++i) {
+    LISSOM_RETURN_IF_ERROR(engine->AddFamily(options));
+  }
+  return engine;
 }
 
 std::string RocksDbVersion() {

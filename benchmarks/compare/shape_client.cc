@@ -26,6 +26,10 @@ void ShapeClient::UsePartition(size_t index) {
   session_ = sessions_[index].get();
 }
 
+void ShapeClient::UseFamily(size_t index) {
+  if (status_.ok()) status_ = session_->UseFamily(index);
+}
+
 void ShapeClient::FlushAll() {
   Commit();
   for (const auto& partition : partitions_) {

@@ -44,6 +44,9 @@ class ShapeClient {
   // Commits, and sends later changes and reads to this partition. At first they
   // go to partition 0.
   void UsePartition(size_t index);
+  // Sends later changes and reads to this column family of the partition. A
+  // batch may have changes of several families.
+  void UseFamily(size_t index);
   // Commits, and flushes one partition after the other.
   void FlushAll();
 

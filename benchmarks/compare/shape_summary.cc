@@ -77,8 +77,8 @@ ShapeTable TimeTable(const Result& result) {
       .rows = {{"microseconds an operation", "wall: lissom", "wall: RocksDB",
                 "wall: speed ratio", "CPU: lissom", "CPU: RocksDB",
                 "CPU: speed ratio", "samples"}}};
-  for (const char* group :
-       {"shapes", "sizes", "deep", "cold", "writers", "ycsb", "sized"}) {
+  for (const char* group : {"shapes", "sizes", "deep", "cold", "writers",
+                            "ycsb", "sized", "text", "library", "huge"}) {
     for (const Cell* cell : CellsOf(result, group)) {
       std::vector<std::string>& row = table.rows.emplace_back();
       row.emplace_back(absl::StripSuffix(cell->title, kByProcessorTime));

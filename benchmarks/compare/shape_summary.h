@@ -1,6 +1,6 @@
-// What the terminal, the page and the Markdown say of the parts `shapes`,
-// `sizes`, `deep`, `cold`, `writers`, `ycsb` and `sized`, beside the speed of
-// each phase, which is a cell like any other.
+// What the terminal, the page and the Markdown say of the parts that run shapes
+// (shapes.h), and of `writers` and `ycsb`, beside the speed of each phase,
+// which is a cell like any other.
 //
 // Pure functions.
 #ifndef LISSOM_BENCHMARKS_COMPARE_SHAPE_SUMMARY_H_

@@ -3,43 +3,20 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
-#include <cmath>
 #include <cstddef>
 #include <limits>
 
 #include "absl/strings/str_cat.h"
 #include "benchmarks/compare/byte_builder.h"
-#include "benchmarks/compare/shape_client.h"
+#include "benchmarks/compare/phase_context.h"
 #include "benchmarks/compare/shuffle.h"
+#include "benchmarks/compare/value_shapes.h"
 #include "util/hash.h"
 #include "util/random.h"
 #include "util/status_macros.h"
 #include "util/strings.h"
 
 namespace lissom::bench {
-
-// All that a phase works with. Counts in this file are those of scale 1.
-struct PhaseContext {
-  uint64_t Scaled(uint64_t count) const { return ScaledCount(count, scale); }
-  uint64_t AnyOf(uint64_t count) { return random.Uniform(Scaled(count)); }
-  // From 1 to the scaled count. Its logarithm is uniform, so a few ranks are
-  // most of the results.
-  uint64_t SkewedRank(uint64_t count) {
-    const double fraction = static_cast<double>(random.Next()) * 0x1p-64;
-    return static_cast<uint64_t>(
-        std::pow(static_cast<double>(Scaled(count)), fraction));
-  }
-  uint64_t AnyRecord() { return random.Uniform(records->records()); }
-  void Put() { db.Put(key.view(), value.view()); }
-
-  ShapeClient db;
-  double scale;
-  const RealData* records;
-  Random random;
-  ByteBuilder key = {};
-  ByteBuilder value = {};
-};
-
 namespace {
 
 constexpr uint64_t kStartSeconds = 1'790'000'000;  // Since 1970.
@@ -520,67 +497,6 @@ void Scan(PhaseContext& c) { c.db.Scan({.max_entries = c.Scaled(kUsers / 4)}); }
 
 }  // namespace cold_shape
 
-// A gigabyte of values of one size that do not compress, such as embeddings.
-template <size_t kValueBytes>
-class SizedShape {
- public:
-  static Shape Make() {
-    return {.name = absl::StrCat("sized_", kValueBytes / 1000, "kb"),
-            .phases = {{"load", Load},
-                       {"gets", Gets},
-                       {"ranges", Ranges},
-                       {"scan", Scan},
-                       {"overwrite", Overwrite}},
-            .batch_size = 65'536 / kValueBytes,
-            .loaded_records = kValues,
-            .record_bytes = kKeyBytes + kValueBytes};
-  }
-
- private:
-  static constexpr uint64_t kValues = 1'000'000'000 / kValueBytes;
-  static constexpr size_t kKeyBytes = 16;
-
-  static std::string_view KeyOf(PhaseContext& c, uint64_t number) {
-    return c.key.Clear().RandomBytes(number, kKeyBytes).view();
-  }
-
-  // The values are cut from a pool, so that making them takes no time. The
-  // flush counts the bytes of the last memtable for the phase that filled it.
-  template <typename NumberOf>
-  static void PutAndFlush(PhaseContext& c, uint64_t puts, NumberOf number_of) {
-    const std::string_view pool =
-        c.value.RandomBytes(c.random.Next(), size_t{24} << 20).view();
-    for (uint64_t i = 0; i < puts; ++i) {
-      const size_t at = c.random.Uniform(pool.size() - kValueBytes);
-      c.db.Put(KeyOf(c, number_of(i)), pool.substr(at, kValueBytes));
-    }
-    c.db.FlushAll();
-  }
-
-  static void Load(PhaseContext& c) {
-    PutAndFlush(c, c.Scaled(kValues), [](uint64_t i) { return i; });
-  }
-
-  static void Gets(PhaseContext& c) {
-    for (uint64_t i = 0; i < c.Scaled(kValues / 2); ++i) {
-      c.db.Get(KeyOf(c, c.AnyOf(kValues)));
-    }
-  }
-
-  static void Ranges(PhaseContext& c) {
-    for (uint64_t i = 0; i < c.Scaled(kValues / 20); ++i) {
-      c.db.Scan({.from = KeyOf(c, c.AnyOf(kValues)), .max_entries = 20});
-    }
-  }
-
-  static void Scan(PhaseContext& c) { c.db.Scan({}); }
-
-  static void Overwrite(PhaseContext& c) {
-    PutAndFlush(c, 3 * c.Scaled(kValues),
-                [&c](uint64_t) { return c.AnyOf(kValues); });
-  }
-};
-
 }  // namespace
 
 const std::vector<Shape>& Shapes() {
@@ -652,13 +568,6 @@ const Shape& ProfilesShape() {
   return shape;
 }
 
-const std::vector<Shape>& SizedShapes() {
-  static const std::vector<Shape>& shapes = *new std::vector<Shape>{
-      SizedShape<1'000>::Make(), SizedShape<4'000>::Make(),
-      SizedShape<10'000>::Make()};
-  return shapes;
-}
-
 const Shape& YcsbShape() {
   static const Shape& shape = *new Shape{.name = "ycsb", .phases = {}};
   return shape;
@@ -668,8 +577,8 @@ const Shape& YcsbShape() {
 uint64_t LoadedBytes(const Shape& shape, const RealData* records,
                      double scale) {
   const uint64_t count = ScaledCount(shape.loaded_records, scale);
-  return records == nullptr ? count * shape.record_bytes
-                            : records->BytesOf(count);
+  return shape.record_bytes != 0 ? count * shape.record_bytes
+                                 : records->BytesOf(count);
 }
 
 namespace {
@@ -711,10 +620,21 @@ const std::vector<Shape>& ServerShapes() {
 
 }  // namespace
 
+std::vector<const Shape*> ShapesOfPart(std::string_view part) {
+  std::vector<const Shape*> found;
+  for (const auto* shapes : {&ServerShapes(), &ValueShapes()}) {
+    for (const Shape& shape : *shapes) {
+      if (shape.name.substr(0, shape.name.find('_')) == part)
+        found.push_back(&shape);
+    }
+  }
+  return found;
+}
+
 absl::StatusOr<const Shape*> FindShape(std::string_view name) {
   if (name == ProfilesShape().name) return &ProfilesShape();
   if (name == YcsbShape().name) return &YcsbShape();
-  for (const auto* shapes : {&Shapes(), &ServerShapes(), &SizedShapes()}) {
+  for (const auto* shapes : {&Shapes(), &ServerShapes(), &ValueShapes()}) {
     for (const Shape& shape : *shapes) {
       if (shape.name == name) return &shape;
     }

@@ -40,7 +40,8 @@ struct Shape {
   // How many records it loads at scale 1. Only the shapes whose disk space is
   // checked beforehand have this.
   uint64_t loaded_records = 0;
-  uint64_t record_bytes = 0;  // Of a key and its value, if it has no source.
+  // Of a key and its value. 0: they are those of the source.
+  uint64_t record_bytes = 0;
 };
 
 // The shapes of the part `shapes`.
@@ -50,19 +51,20 @@ std::vector<std::string> ShapeNames();
 // The shape of the part `sizes`.
 const Shape& ProfilesShape();
 
-// The shapes of the part `sized`, one for each size of values.
-const std::vector<Shape>& SizedShapes();
+// The shapes of the part `deep`, `cold`, `sized`, `text`, `library` or `huge`.
+// A shape's name is that of its part, possibly with `_` and a suffix.
+std::vector<const Shape*> ShapesOfPart(std::string_view part);
 
 // The settings of the part `ycsb`. Its phases are workloads of lissom_bench.
 const Shape& YcsbShape();
 
 // Returns about how many bytes of keys and values the shape loads.
-// Requires: shape.loaded_records is set, and `records` is null only if the
-// shape has no source.
+// Requires: shape.loaded_records is set, and `records` is null only if
+// shape.record_bytes is set too.
 uint64_t LoadedBytes(const Shape& shape, const RealData* records, double scale);
 
-// Also finds `profiles`, `ycsb`, and the shapes of the parts `deep`, `cold` and
-// `sized`. kInvalidArgument: there is no such shape.
+// Also finds `profiles`, `ycsb`, and the shapes of ShapesOfPart.
+// kInvalidArgument: there is no such shape.
 absl::StatusOr<const Shape*> FindShape(std::string_view name);
 
 // Returns count * scale, but at least 1.

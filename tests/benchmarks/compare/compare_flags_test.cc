@@ -109,10 +109,14 @@ TEST(CompareFlags, TheQuickComparisonHasTheServerPartsOnlyByName) {
   const auto parts = [](const Arguments& arguments) {
     return PlanOf(*ParseCompareFlags(arguments)).server_parts;
   };
-  for (const Arguments& mode : {Arguments{}, {"--ci"}, {"--full"}}) {
-    EXPECT_EQ(parts(mode),
-              (Arguments{"deep", "cold", "writers", "ycsb", "sized"}));
-  }
+  Arguments usual = {"deep",  "cold", "writers", "ycsb",
+                     "sized", "text", "library"};
+  EXPECT_EQ(parts({}), usual);
+  EXPECT_EQ(parts({"--ci"}), usual);
+  usual.emplace_back("huge");
+  EXPECT_EQ(parts({"--full"}), usual);
+  EXPECT_EQ(parts({"--full", "--parts=huge"}), Arguments{"huge"});
+  EXPECT_FALSE(ParseCompareFlags({"--parts=huge"}).ok());
   EXPECT_EQ(parts({"--quick"}), Arguments{});
   EXPECT_EQ(parts({"--parts=shapes"}), Arguments{});
   EXPECT_EQ(parts({"--quick", "--parts=writers,deep"}),
@@ -193,8 +197,8 @@ TEST(CompareFlags, MistakesAreNamed) {
   const std::string parts =
       "some of "
       "write,read,latency,local_latency,transactions,uncached,real,shapes,"
-      "deep,cold,writers,ycsb,sized,sustained,large,beyond,"
-      "features,sizes,tails";
+      "deep,cold,writers,ycsb,sized,text,library,sustained,large,beyond,"
+      "features,sizes,tails,huge";
   const Row rows[] = {
       {{"--fast"}, "unknown flag '--fast'; --help lists the flags"},
       {{"quick"}, "unknown flag 'quick'; --help lists the flags"},

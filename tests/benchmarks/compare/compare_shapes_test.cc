@@ -1,5 +1,5 @@
-// The parts `shapes`, `deep`, `cold`, `sized`, `sizes` and `tails` at a tiny
-// scale, on sources made by the test.
+// The parts that run shapes, and the part `tails`, at a tiny scale, on sources
+// made by the test.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -16,6 +16,7 @@
 #include "benchmarks/compare/compare.h"
 #include "benchmarks/compare/directory_size.h"
 #include "benchmarks/compare/engines.h"
+#include "benchmarks/compare/machine.h"
 #include "benchmarks/compare/page_cache.h"
 #include "benchmarks/compare/real_sources.h"
 #include "benchmarks/compare/reports.h"
@@ -258,6 +259,48 @@ TEST_F(CompareShapesTest, SizedValuesWithoutFreeDiskStartNoEngine) {
   ASSERT_OK(CompareServerShape("sized", bench, voice, &result_));
   EXPECT_THAT(result_.notes,
               testing::Contains(HasSubstr("of free disk")).Times(3));
+}
+
+TEST_F(CompareShapesTest, TextValuesAreFoundAndCompress) {
+  MakeSources();
+  ASSERT_OK(RunServerPart("text"));
+  ASSERT_EQ(CellsOf(result_, "text").size(), 12u);
+  EXPECT_EQ(FindCell(result_, "text_600b_scan")->samples[0].found, 666u);
+  EXPECT_EQ(FindCell(result_, "text_5kb_gets")->samples[0].found, 40u);
+  ASSERT_EQ(result_.amplifications.size(), 6u);
+  for (const Amplification& pass : result_.amplifications) {
+    // The WAL has each byte once, and the tables have much less.
+    EXPECT_LT(pass.written_bytes, 1.9 * pass.put_bytes)
+        << pass.engine << " " << pass.cell;
+  }
+  EXPECT_THAT(ToMarkdown(result_), HasSubstr("### Text in values of 600"));
+}
+
+// Three families have the same keys, so one family would have fewer entries.
+TEST_F(CompareShapesTest, TheLibraryKeepsItsColumnFamiliesApart) {
+  MakeSources();
+  ASSERT_OK(RunServerPart("library"));
+  ASSERT_EQ(CellsOf(result_, "library").size(), 3u);
+  constexpr uint64_t kEntries = 80 * 4 + 80 / 5;
+  for (size_t engine = 0; engine < 2; ++engine) {
+    const auto sample = [&](const std::string& phase) {
+      return FindCell(result_, "library_" + phase)->samples.at(engine);
+    };
+    EXPECT_EQ(sample("load").operations, kEntries);
+    EXPECT_EQ(sample("gets").found, 80u);
+    EXPECT_EQ(sample("nights").found, 3 * kEntries);
+  }
+}
+
+TEST_F(CompareShapesTest, TheHugeDatabaseIsLargerThanTheMemoryAtScaleOne) {
+  const auto memory = static_cast<double>(DescribeMachine().memory_bytes);
+  plan_.shape_scale = 1e6 / memory;
+  ASSERT_OK(RunServerPart("huge"));
+  ASSERT_EQ(CellsOf(result_, "huge").size(), 5u);
+  ASSERT_EQ(result_.amplifications.size(), 4u);
+  EXPECT_GT(result_.amplifications[0].put_bytes, 1.2 * 1e6);
+  const Sample gets = FindCell(result_, "huge_gets")->samples[0];
+  EXPECT_EQ(gets.found, gets.operations);
 }
 
 TEST_F(CompareShapesTest, ColdReadsFindTheirKeysAndAreMeasuredByWallTime) {
