@@ -10,6 +10,7 @@
 #include "table/block/spare_dictionary.h"
 #include "table/frames/common_phrases.h"
 #include "table/frames/flat_code.h"
+#include "util/coding.h"
 #include "util/excess.h"
 
 namespace lissom {
@@ -324,10 +325,15 @@ bool BlockCompressor::DecodesTo(std::string_view raw, std::string* framed) {
 // If space is short, the blocks may come from a table with coded frames.
 [[gnu::cold]] bool BlockCompressor::MayHaveFixedSteps(
     std::span<const std::string_view> blocks) const {
+  size_t bytes = 0;
+  size_t entries = 0;
+  for (const std::string_view block : blocks) {
+    bytes += block.size();
+    entries += DecodeFixed32(&block[DataBlockBytes::kCountAt]);
+  }
   return compression_.packs_values() &&
          (packer_ == nullptr || !packer_->saves_space()) &&
-         2 * std::ranges::count_if(blocks, HasSmallEntries) <
-             std::ssize(blocks);
+         bytes >= kMinMeanBytesOfFixedSteps * entries;
 }
 
 [[gnu::cold]] void BlockCompressor::TryFrames(

@@ -25,6 +25,10 @@ FrameDictionary TrainFrameDictionary(
     std::span<const std::string_view> samples, std::string history,
     std::span<const std::vector<uint32_t>> rows = {});
 
+// Entries that are smaller on average keep coded steps. Their reads spend most
+// of their time on other work, so the speed would not be worth the space.
+inline constexpr size_t kMinMeanBytesOfFixedSteps = 320;
+
 // Should Compression::Auto use fixed steps, if they and coded steps leave these
 // shares of the data? It does unless they save less than 33% and take over 50%
 // more space, as for hexadecimal digits, which only prefix codes can shrink.

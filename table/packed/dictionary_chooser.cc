@@ -203,7 +203,9 @@ void DictionaryChooser::Collect(Values values) {
                          TrainFrameDictionary(bytes, std::move(history))};
   trained.encoder = std::make_unique<FrameEncoder>(trained.dictionary);
   trained.share = ShareLeft(*trained.encoder, trial);
-  if (packing_.saves_space) return trained;
+  if (packing_.saves_space ||
+      BytesOfValues(values) < kMinMeanBytesOfFixedSteps * values.size())
+    return trained;
   Trained fixed = {.dictionary = {.history = trained.dictionary.history,
                                   .encoding = FrameEncoding::kFixed}};
   fixed.encoder = std::make_unique<FrameEncoder>(fixed.dictionary);

@@ -7,6 +7,13 @@
 #include "util/search.h"
 
 namespace lissom {
+namespace {
+
+// Smaller entries gain much from their neighbours, and compactions spend their
+// time on other work.
+constexpr size_t kMinMeanEntryBytes = 192;
+
+}  // namespace
 
 [[gnu::cold]] std::unique_ptr<ValuePacker> ValuePacker::Twin() const {
   auto twin = std::make_unique<ValuePacker>(packing_, zstd_level_, of_table_);
@@ -59,7 +66,10 @@ bool ValuePacker::TakesDictionaryOf(const CompressedValue& value) {
 ValuePacker::Content ValuePacker::Take(std::string_view draft) {
   const bool has_copies = PackedBlock::HeadOf(draft).has_value();
   if (has_copies ? block_.Parse(draft, dictionaries()).what != nullptr
-                 : HasSmallEntries(draft) || block_.ParsePlain(draft)) {
+                 : draft.size() < kMinMeanEntryBytes *
+                                      DecodeFixed32(
+                                          &draft[DataBlockBytes::kCountAt]) ||
+                       block_.ParsePlain(draft)) {
     return Content::kUnsuited;
   }
   draft_ = draft;

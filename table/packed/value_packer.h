@@ -24,18 +24,8 @@
 #include "table/packed/known_dictionaries.h"
 #include "table/packed/packed_block.h"
 #include "table/packed/table_dictionaries.h"
-#include "util/coding.h"
 
 namespace lissom {
-
-// The entries of such a data block gain much from their neighbours and from
-// prefix codes, and reads and compactions spend their time on other work. They
-// are therefore neither packed nor given fixed steps.
-inline bool HasSmallEntries(std::string_view raw) {
-  constexpr size_t kMinMeanEntryBytes = 192;
-  return raw.size() <
-         kMinMeanEntryBytes * DecodeFixed32(&raw[DataBlockBytes::kCountAt]);
-}
 
 class ValuePacker {
  public:

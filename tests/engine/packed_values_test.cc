@@ -275,8 +275,8 @@ TEST_F(PackedSpaceTest, ValuesLikeTheirNeighboursAreStoredAsWithFrames) {
 TEST_F(PackedSpaceTest, IsNotMuchLargerThanWithZstd) {
   const Values values = [this](int, int key) {
     Random of_group(static_cast<uint64_t>(key / (12 * kTables)));
-    const std::string own = IncompressibleBytes(random_, 250);
-    return IncompressibleBytes(of_group, 80) + own + own;
+    return IncompressibleBytes(of_group, 80) +
+           IncompressibleBytes(random_, 250) + std::string(270, '0');
   };
   const double with_zstd = BytesWith(Compression::Zstd(-1), values);
   EXPECT_LT(BytesWith(Compression::Auto(), values), 1.125 * with_zstd);

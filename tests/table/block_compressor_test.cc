@@ -155,7 +155,7 @@ TEST_F(AutoCompressionTest, KeepsCodedFramesWhereSpaceMattersMore) {
   EXPECT_TRUE(is_coded(Compression::Frames(), std::nullopt, records_));
   EXPECT_TRUE(is_coded(usual, Packing{.saves_space = true}, records_));
   EXPECT_TRUE(is_coded(usual, Packing{},
-                       [this] { return RandomRecord(random_, 0, 150); }));
+                       [this] { return RandomRecord(random_, 0, 280); }));
   // Fixed steps would take twice the space for hexadecimal digits.
   EXPECT_TRUE(
       is_coded(usual, Packing{}, [this] { return Noise(random_, 600, 16); }));

@@ -168,6 +168,13 @@ TEST_F(ValuePackerTest, PacksNoValueThatSavesLessThanAThird) {
   EXPECT_FALSE(packer_.Pack(&packed));
 }
 
+TEST_F(ValuePackerTest, KeepsPrefixCodesForValuesOfLessThan320Bytes) {
+  const std::string_view drafts[] = {Draft(600, 300)};
+  packer_.UseDictionaries(drafts);
+  ASSERT_EQ(packer_.dictionaries().size(), 1u);
+  EXPECT_EQ(packer_.dictionaries()[0]->encoding(), FrameEncoding::kCoded);
+}
+
 TEST_F(ValuePackerTest, KeepsPrefixCodesForHexadecimalDigits) {
   TakeRandomBytes(/*key_bytes=*/0, /*alphabet=*/16);
   std::string packed;
