@@ -18,10 +18,16 @@
 //   keeps the packed values that a compaction copies into it, if they save four
 //   times the space of their dictionaries.
 //
+// For entries of 320 bytes or more, Auto() uses a fast encoding, which is
+// decoded about three times as fast as that of Frames(). It makes text 25% to
+// 35% larger, which is still smaller than with LZ4. It is not used if it would
+// save less than 33% and take over 50% more space, as for hexadecimal digits,
+// nor by compactions that erase data or are short of disk space.
+//
 // With Auto(), flushes and most compactions compress the data of a table only
-// if that saves at least 33%. After 64 blocks that do not shrink, compression
-// is attempted on only every seventh block, and after 512 on every 61st, until
-// one does shrink.
+// if that saves at least 12.5% with the fast encoding, or 33% with another one.
+// After 64 blocks that do not shrink, compression is attempted on only every
+// seventh block, and after 512 on every 61st, until one does shrink.
 //
 // Packed values up to 16 KiB are compressed with a dictionary that the tables
 // of a column family share. Larger values up to 256 KiB are packed with zstd.
@@ -32,8 +38,8 @@
 // Packing may take up to 33% more space than frames. Values up to 16 KiB are
 // stored in frames instead of being packed in these cases:
 //
-// - Packing would take more than 33% extra space, because the values are very
-//   similar to their neighbours.
+// - Packing would take 33% more space than frames, or 12.5% more than Zstd(-1),
+//   because the values are very similar to their neighbours.
 // - The table is written while CompactRange is running on its family.
 //   CompactRange can therefore make a database smaller.
 // - The table comes from a large flush of keys that were written in order,
@@ -93,7 +99,9 @@ class Compression {
 
   // Lets lissom choose the format by running trials on the data. Larger values
   // are *packed*: each is compressed on its own and only once, and compactions
-  // copy it unchanged. Everything else is stored as with Frames().
+  // copy it unchanged. Everything else is stored as with Frames(), except that
+  // larger entries get a faster encoding. Choose Frames() if space matters
+  // most.
   static constexpr Compression Auto() {
     Compression compression = Frames();
     compression.packs_values_ = true;
