@@ -179,9 +179,10 @@ std::optional<bool> GetProperty(uint64_t tag, std::string_view field,
   std::optional<bool> is_valid;
   // Inlined, so that each of the other properties costs only a comparison.
   const auto get = [&](uint64_t its_tag, auto& member, bool)
-      __attribute__((always_inline)) {
-    if (its_tag == tag) is_valid = GetValue(field, &member);
-  };
+                       __attribute__((always_inline)) {
+                         if (its_tag == tag)
+                           is_valid = GetValue(field, &member);
+                       };
   ForEachProperty(*to, get);
   return is_valid;
 }

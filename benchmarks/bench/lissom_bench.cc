@@ -42,7 +42,7 @@ static_assert(std::atomic<bool>::is_always_lock_free);  // For the handler.
 
 // The second Ctrl-C ends the process at once.
 void HandleSignals() {
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_handler = [](int) { interrupted = true; };
   action.sa_flags = SA_RESETHAND;
   sigaction(SIGINT, &action, nullptr);

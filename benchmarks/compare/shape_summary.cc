@@ -17,7 +17,7 @@ namespace {
 
 struct ShapeFigure {
   const char* title;
-  uint64_t ShapeBytes::*bytes;
+  uint64_t ShapeBytes::* bytes;
 };
 constexpr ShapeFigure kShapeFigures[] = {
     {"Bytes written", &ShapeBytes::written},
@@ -57,7 +57,7 @@ void AddBytesRow(const Cell& cell, ShapeTable& table) {
 }
 
 // Returns a copy whose values are operations per second of the given time.
-Cell TimedBy(double Sample::*seconds, Cell cell) {
+Cell TimedBy(double Sample::* seconds, Cell cell) {
   for (Sample& sample : cell.samples) {
     const double time = sample.*seconds;
     sample.value = time > 0 ? static_cast<double>(sample.operations) / time : 0;

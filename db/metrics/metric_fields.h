@@ -187,7 +187,7 @@ inline constexpr MetricField<LatencySummary> kLatencyFields[] = {
 
 struct TimedOperation {
   const char* name;
-  LatencySummary Metrics::*member;
+  LatencySummary Metrics::* member;
   const char* label;  // For StatsText.
 };
 

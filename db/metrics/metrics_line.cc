@@ -12,7 +12,7 @@ namespace lissom {
 namespace {
 
 void AddLevels(JsonLine& line, std::string_view name, const Metrics& metrics,
-               uint64_t LevelMetrics::*member) {
+               uint64_t LevelMetrics::* member) {
   std::array<uint64_t, Metrics::kLevels> values{};
   for (size_t n = 0; n < values.size(); ++n) {
     values[n] = metrics.levels[n].*member;

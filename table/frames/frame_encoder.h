@@ -80,7 +80,7 @@ class FrameEncoder {
   std::array<Code, kSymbols> lengths_ = {};
   std::array<Code, kSymbols> sources_ = {};
   // No byte needs more than eleven bits, in either encoding.
-  std::array<char, kMaxFrameBytes* 3 / 2> out_ = {};
+  std::array<char, kMaxFrameBytes * 3 / 2> out_ = {};
 };
 
 }  // namespace lissom

@@ -26,20 +26,30 @@ double ShareLeft(FrameEncoder& encoder, DictionaryChooser::Values values) {
   return static_cast<double>(stored) / static_cast<double>(raw);
 }
 
-// Compares two dictionaries by the shares that they leave of some values, and
-// by their speed. `rival` may be null.
-bool IsAsGood(double share, FrameEncoding encoding, double rival_share,
-              const ValueDictionary* rival) {
-  if (rival == nullptr || rival->encoding() == encoding)
-    return share <= rival_share;
-  return encoding == FrameEncoding::kFixed ? FixedStepsPay(share, rival_share)
-                                           : !FixedStepsPay(rival_share, share);
-}
-
 size_t BytesOfValues(DictionaryChooser::Values values) {
   size_t bytes = 0;
   for (const ValueSample& one : values) bytes += one.value.size();
   return bytes;
+}
+
+bool MayUseFixedSteps(const Packing& packing,
+                      DictionaryChooser::Values values) {
+  return !packing.saves_space &&
+         BytesOfValues(values) >= kMinMeanBytesOfFixedSteps * values.size();
+}
+
+// Compares two dictionaries by the shares that they leave of some values. With
+// `counts_speed`, fixed steps may leave more, provided that they save anything.
+// `rival` may be null.
+bool IsAsGood(double share, FrameEncoding encoding, double rival_share,
+              const ValueDictionary* rival, bool counts_speed) {
+  const bool is_fixed = encoding == FrameEncoding::kFixed;
+  if (!counts_speed || rival == nullptr || rival->encoding() == encoding ||
+      (is_fixed ? share : rival_share) > 7.0 / 8) {
+    return share <= rival_share;
+  }
+  return is_fixed ? FixedStepsPay(share, rival_share)
+                  : !FixedStepsPay(rival_share, share);
 }
 
 // Returns evenly spaced values that have `bytes` together, or a little more.
@@ -150,7 +160,7 @@ void DictionaryChooser::ChooseKnown(Values values) {
     const ValueDictionary* const rival =
         best.dictionary != nullptr ? best.dictionary.get() : dictionary();
     if (!IsAsGood(share / kClearlyBetter, known.dictionary->encoding(),
-                  best_share, rival))
+                  best_share, rival, MayUseFixedSteps(packing_, values)))
       continue;
     best = known;
     best_share = share;
@@ -203,9 +213,7 @@ void DictionaryChooser::Collect(Values values) {
                          TrainFrameDictionary(bytes, std::move(history))};
   trained.encoder = std::make_unique<FrameEncoder>(trained.dictionary);
   trained.share = ShareLeft(*trained.encoder, trial);
-  if (packing_.saves_space ||
-      BytesOfValues(values) < kMinMeanBytesOfFixedSteps * values.size())
-    return trained;
+  if (!MayUseFixedSteps(packing_, values)) return trained;
   Trained fixed = {.dictionary = {.history = trained.dictionary.history,
                                   .encoding = FrameEncoding::kFixed}};
   fixed.encoder = std::make_unique<FrameEncoder>(fixed.dictionary);
@@ -269,7 +277,7 @@ void DictionaryChooser::Collect(Values values) {
   const auto is_better = [&] {
     return trained.encoder != nullptr &&
            IsAsGood(trained.share * margin, trained.dictionary.encoding, share_,
-                    dictionary());
+                    dictionary(), MayUseFixedSteps(packing_, trial));
   };
   if (is_better() && packing_.sample_table != nullptr) {
     trained = WithWideOrigins(std::move(trained), samples);

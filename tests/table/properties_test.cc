@@ -14,7 +14,8 @@ namespace lissom::properties_test {
 namespace {
 
 // Are properties read that say that this block has `size` bytes?
-bool IsRead(std::optional<BlockHandle> TableProperties::*block, uint64_t size) {
+bool IsRead(std::optional<BlockHandle> TableProperties::* block,
+            uint64_t size) {
   TableProperties properties;
   properties.*block =
       BlockHandle{.offset = 0, .stored_size = static_cast<uint32_t>(size)};

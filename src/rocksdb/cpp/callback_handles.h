@@ -191,9 +191,8 @@ struct PrefixState : State<PrefixState> {
     return const_cast<char*>(prefix.data());
   }
   static unsigned char InDomain(void* state, const char* key, size_t size) {
-    return Reported(false, [&] {
-      return Of(state).extractor->InDomain({key, size});
-    });
+    return Reported(false,
+                    [&] { return Of(state).extractor->InDomain({key, size}); });
   }
   // Every version of rocksdb/c.h accepts these six arguments.
   static auto* Create(void* state, void (*destroy)(void*),

@@ -164,9 +164,8 @@ namespace binding = lissom::rocksdb_c;
 
 void rocksdb_cpp_assign_option(rocksdb_options_t* options, const char* name,
                                const char* value, char** error) {
-  binding::Reporting(error, [&] {
-    binding::AssignOption({name, value}, *options);
-  });
+  binding::Reporting(error,
+                     [&] { binding::AssignOption({name, value}, *options); });
 }
 
 char** rocksdb_cpp_changed_options(const rocksdb_options_t* before,

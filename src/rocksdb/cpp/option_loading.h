@@ -10,7 +10,7 @@ namespace lissom_c {
 
 // Sets `result` to the `field` of a struct in which `text` has set the option.
 template <typename Struct, typename Object>
-Status ObjectFromText(const std::string& option, Object Struct::*field,
+Status ObjectFromText(const std::string& option, Object Struct::* field,
                       const std::string& text, Object* result) {
   Struct options;
   Status status = FromText(options, option + "={" + text + "}", &options);
