@@ -88,6 +88,7 @@ absl::StatusOr<ManifestState> StateOfEdit(std::string_view bytes) {
   if (!numbers.complete()) return absl::DataLossError("the edit is incomplete");
   ManifestState state = numbers.ToState();
   state.tables = std::move(edit.added);
+  state.blob_remains = std::move(edit.blob_remains);
   return state;
 }
 

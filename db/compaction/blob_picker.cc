@@ -1,25 +1,17 @@
-// Picks compactions that free the dead bytes of blob files
-// (db/data_files/blob_set.h). The functions here do no I/O.
+// Says which blob files a compaction *empties*: it moves the values that its
+// tables have in them into the blob files of its new tables. A file is deleted
+// when all tables have done so. The functions here do no I/O.
 //
-// A file is freed by *emptying* it: each table that refers to it is rewritten,
-// and the live values move to the blob file of the new table. This is due when
-// a column family has more dead bytes than a third of its tables and live
-// values. A small family may have as many dead bytes as live ones, up to 1.5
-// times max_bytes_for_level_base, because a few compactions of level 0 find
-// that many. The deadest files are emptied, several at a time, because the same
-// tables usually refer to all of them. The shorter the disk space is, the fewer
-// dead bytes are needed.
+//   reason    the files                            the plan
+//   depth     small ones of a table that has many  any that rewrites the table
+//   reads     the scattered ones of a table        one that reads have paid for
+//   garbage   the deadest, at 15% dead bytes       one for each of their tables
+//   erasure   those with remains that must go      one for each of their tables
 //
-// The user has not agreed to spend space on automatic files, so a family with
-// these is due at 15% dead bytes. All of them are emptied into the tables
-// once scans have paid for that (db/data_files/separation.h), or if the family
-// gets a compaction filter or a `ttl`. That needs space for a second copy of
-// the values.
-//
-// No state is kept between the plans: a file from which values have moved is
-// deader than before, so it is chosen again. Repeated plans come to an end,
-// because each one moves a value into a file without dead bytes, or takes a
-// table out of level 0.
+// No state is kept between the plans. The values that have moved out of a file
+// are dead there, so the rule for garbage finishes what the others have begun.
+// Repeated plans come to an end, because each one moves a value into a file
+// without dead bytes, or takes a table out of level 0.
 #include <algorithm>
 #include <cstddef>
 #include <set>
@@ -27,22 +19,54 @@
 #include <utility>
 
 #include "db/compaction/rules.h"
-#include "db/output/blob_output.h"
+#include "db/data_files/blob_depth.h"
 #include "db/output/value_survey.h"
 
 namespace lissom {
 namespace {
 
-uint64_t LiveBytes(const Version& version) {
-  return version.blobs().live_bytes() + version.TableBytes();
+// The dead bytes that may stay for each live one.
+constexpr double kAllowedDeadRatio = 0.15 / 0.85;
+
+double DeadRatio(const Version& version) {
+  return RatioOf(version.blobs().dead_bytes(),
+                 version.blobs().live_bytes() + version.TableBytes());
 }
 
-// Returns the dead bytes that may stay for each live one if space is ample.
-double AllowedDeadRatio(const PlanSearch& search) {
-  if (search.version().blobs().automatic_files() > 0) return 0.15 / 0.85;
-  const uint64_t base = search.options().max_bytes_for_level_base;
-  return std::clamp(1.5 * RatioOf(base, LiveBytes(search.version())), 1.0 / 3,
-                    1.0);
+// Would no job with these options write a blob file?
+bool KeepsValuesInTables(const ColumnFamilyOptions& options) {
+  return options.min_blob_size == 0 ||
+         (options.min_blob_size == Options::kAutoBlobSize &&
+          !Separates(options));
+}
+
+void AddScattered(const TableMetadata& table, std::set<uint64_t>& files) {
+  for (const BlobUse& use : table.blob_files) {
+    if (IsScattered(table, use)) files.insert(use.file.number);
+  }
+}
+
+// Returns the plan that empties `more` files too, unless they are corrupt.
+CompactionPlan WithEmptied(const PlanSearch& search, CompactionPlan plan,
+                           std::set<uint64_t> more) {
+  std::erase_if(more, [&search](uint64_t file) {
+    return search.quarantined().contains(file);
+  });
+  more.insert(plan.emptied_blob_files.begin(), plan.emptied_blob_files.end());
+  plan.emptied_blob_files.assign(more.begin(), more.end());
+  return plan;
+}
+
+// `part` is the share of `max_tombstone_age` or `ttl` that must have passed.
+absl::Time RemainsDueAt(const ColumnFamilyOptions& options,
+                        uint64_t deletion_time, uint64_t remains_time,
+                        double part = 1) {
+  const absl::Time deleted = ErasureDueAt(options, deletion_time) -
+                             (1 - part) * options.max_tombstone_age;
+  if (options.ttl <= absl::ZeroDuration() || remains_time > INT64_MAX)
+    return deleted;
+  return std::min(deleted, absl::UnixEpoch() + absl::Seconds(remains_time) +
+                               part * options.ttl);
 }
 
 // Returns the files in quarantine and those that cannot be emptied now, because
@@ -63,18 +87,23 @@ std::set<uint64_t> StuckFiles(const PlanSearch& search) {
   return stuck;
 }
 
-// Returns the numbers of the deadest files, in that order, until they have
-// `enough` dead bytes. None is deleted before its last value has moved, so the
-// disk must have space for all their live values.
-std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
-                                   uint64_t enough,
-                                   const CompactionSpace& space,
+// Returns the numbers of the deadest files, in that order. None is deleted
+// before its last value has moved, so the disk must have space for all their
+// live values.
+//
+// The same tables usually refer to all of them, so a small batch would rewrite
+// the tables for little gain, and leave each with a tiny file. A batch has 1/6
+// of the bytes of all files, frees at least the size of all tables, and has all
+// files that are more dead than `ample_ratio`.
+std::vector<uint64_t> DeadestFiles(const PlanSearch& search, double least_ratio,
+                                   double ample_ratio,
                                    const std::set<uint64_t>& stuck) {
+  const Version& version = search.version();
   const std::vector<BlobSet::Entry>& files = version.blobs().files();
   std::vector<std::pair<double, size_t>> found;
   for (size_t i = 0; i < files.size(); ++i) {
     const double ratio = RatioOf(files[i].dead_bytes(), files[i].live_bytes);
-    if (ratio > least_ratio && files[i].live_bytes <= space.max_budget &&
+    if (ratio > least_ratio && files[i].live_bytes <= search.space.max_budget &&
         !stuck.contains(files[i].number)) {
       found.emplace_back(-ratio, i);
     }
@@ -83,9 +112,13 @@ std::vector<uint64_t> DeadestFiles(const Version& version, double least_ratio,
   std::vector<uint64_t> taken;
   uint64_t dead = 0;
   uint64_t live = 0;
-  for (const auto& [ratio, i] : found) {
+  for (const auto& [minus_ratio, i] : found) {
+    const bool is_enough = dead + live >= version.blobs().file_bytes() / 6 &&
+                           dead >= version.TableBytes() &&
+                           -minus_ratio <= ample_ratio;
     live += files[i].live_bytes;
-    if (!taken.empty() && (dead >= enough || live > space.target_budget)) break;
+    if (!taken.empty() && (is_enough || live > search.space.target_budget))
+      break;
     dead += files[i].dead_bytes();
     taken.push_back(files[i].number);
   }
@@ -116,85 +149,55 @@ bool AreWorthEmptying(const Version& version, std::span<const uint64_t> files) {
 // first.
 std::vector<uint64_t> FilesWithGarbage(const PlanSearch& search) {
   const Version& version = search.version();
-  const bool is_automatic = version.blobs().automatic_files() > 0;
-  // The keys and headers in an adopted WAL are dead from the start.
-  const double allowed =
-      std::clamp(1 - search.space.shortage, is_automatic ? 1.0 / 16 : 1.0 / 64,
-                 AllowedDeadRatio(search));
-  const bool is_due =
-      RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) > allowed;
+  // Fewer may stay if space is short or the database is idle. Even on a full
+  // disk some stay, because the keys in an adopted WAL are dead from the start.
+  const double shortage = search.space.shortage;
+  const double allowed = shortage <= 0  ? kAllowedDeadRatio
+                         : shortage < 1 ? 1.0 / 8
+                                        : 1.0 / 16;
+  const bool is_due = DeadRatio(version) > allowed;
   // Tables would free even a small share of the family now, if that is cheap.
-  if (!is_due && !(is_automatic && search.space.shortage > 0)) return {};
-  // Together the files must free a quarter of the dead bytes, and at least what
-  // rewriting all tables would cost.
-  const uint64_t enough =
-      std::max(version.blobs().dead_bytes() / 4, version.TableBytes());
+  if (!is_due && (shortage <= 0 || version.blobs().empty())) return {};
   std::vector<uint64_t> files =
-      DeadestFiles(version, allowed, enough, search.space, StuckFiles(search));
+      DeadestFiles(search, allowed, /*ample_ratio=*/1, StuckFiles(search));
   if (!is_due && !AreWorthEmptying(version, files)) files.clear();
   return files;
 }
 
-// Returns the files whose values should return to the tables, ascending. Hardly
-// any of them is deleted before all have been emptied.
-std::vector<uint64_t> ReturningFiles(const PlanSearch& search) {
-  const BlobSet& blobs = search.version().blobs();
-  std::vector<uint64_t> files;
-  if (blobs.automatic_files() == 0 ||
-      !(NeedsValuesInTables(search.options()) ||
-        blobs.separation().returns_values()) ||
-      search.space.max_budget <
-          blobs.live_bytes() + search.conditions.left_by_reads ||
-      search.space.spare_under_limit < blobs.live_bytes()) {
-    return files;
-  }
-  const std::set<uint64_t> stuck = StuckFiles(search);
-  for (const BlobSet::Entry& entry : blobs.files()) {
-    if (entry.file->info().is_automatic() && !stuck.contains(entry.number))
-      files.push_back(entry.number);
-  }
-  return files;
-}
-
-// Returns files whose deleted values must leave the disk, as many as fit. The
-// same tables refer to many files, so a file that is due takes those along that
-// have waited half their time. With a `ttl`, no automatic file waits.
+// Returns files whose remains must leave the disk, as many as fit. The same
+// tables refer to many files, so a file that is due takes those along that have
+// waited half their time.
 std::vector<uint64_t> FilesToErase(const PlanSearch& search) {
   const BlobSet& blobs = search.version().blobs();
-  const ColumnFamilyOptions& options = search.options();
   const absl::Time now = search.conditions.wall;
-  const bool has_ttl =
-      blobs.automatic_files() > 0 && options.ttl > absl::ZeroDuration();
-  const bool is_due = ErasureDueAt(options, blobs.oldest_deletion()) <= now;
-  if (!has_ttl && !is_due) return {};
-  const absl::Time until = is_due ? now + options.max_tombstone_age / 2 : now;
+  if (BlobErasureDueAt(search.options(), blobs) > now) return {};
   std::set<uint64_t> kept = StuckFiles(search);
-  for (const BlobSet::Entry& entry : blobs.files()) {
-    if (!(has_ttl && entry.file->info().is_automatic() &&
-          entry.may_have_remains()) &&
-        ErasureDueAt(options, entry.deletion_time) > until) {
-      kept.insert(entry.number);
+  for (const BlobSet::Entry& file : blobs.files()) {
+    if (RemainsDueAt(search.options(), file.deletion_time,
+                     file.remains ? file.remains->time : kNoDeletion,
+                     /*part=*/0.5) > now) {
+      kept.insert(file.number);
     }
   }
-  return DeadestFiles(search.version(), /*least_ratio=*/-1,
-                      /*enough=*/UINT64_MAX, search.space, kept);
+  return DeadestFiles(search, /*least_ratio=*/-1, /*ample_ratio=*/-1, kept);
 }
 
 }  // namespace
 
-// Values that return make their files dead, but that work can always wait.
+absl::Time BlobErasureDueAt(const ColumnFamilyOptions& options,
+                            const BlobSet& blobs) {
+  return RemainsDueAt(options, blobs.oldest_deletion(), blobs.oldest_remains());
+}
+
 bool IsBlobGarbageUrgent(const PlanSearch& search) {
-  const Version& version = search.version();
-  return RatioOf(version.blobs().dead_bytes(), LiveBytes(version)) >
-             1.25 * std::max(AllowedDeadRatio(search), 1.0 / 3) &&
-         ReturningFiles(search).empty();
+  return DeadRatio(search.version()) > 0.3 / 0.7;
 }
 
 MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   const Version& version = search.version();
-  std::vector<uint64_t> files = ReturningFiles(search);
-  const auto erased = files.empty() ? FilesToErase(search) : decltype(files)();
-  if (files.empty()) files = erased;
+  using enum CompactionPlan::Reason;
+  std::vector<uint64_t> files = FilesToErase(search);
+  const auto reason = files.empty() ? kBlobGarbage : kErasure;
   if (files.empty()) files = FilesWithGarbage(search);
   // Take a table of the first file, so that this one is freed first.
   std::set<uint64_t> tried;
@@ -205,10 +208,7 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
             !tried.insert(table->meta().number).second) {
           continue;
         }
-        using enum CompactionPlan::Reason;
-        MaybePlan plan =
-            search.ForTable(erased.empty() ? kBlobGarbage : kErasure, n, table,
-                            /*goes_down=*/false);
+        MaybePlan plan = search.ForTable(reason, n, table, /*goes_down=*/false);
         if (!plan.has_value()) continue;
         plan->emptied_blob_files = files;
         std::ranges::sort(plan->emptied_blob_files);
@@ -219,21 +219,99 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   return std::nullopt;
 }
 
-void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space) {
-  if (plan.is_only_an_edit() || plan.measures() || space.shortage > 0) return;
-  const size_t max_files = MaxBlobFilesOfTable(plan.version->blobs());
+void MergeBlobFiles(const PlanSearch& search, CompactionPlan& plan) {
+  using enum CompactionPlan::Reason;
+  // A plan for reads must take no longer than they have paid for. Neither Close
+  // nor a paused plan should wait for values, and a table of level 0 would get
+  // a file of any size.
+  if (plan.kind != CompactionPlan::Kind::kMerge || plan.output_level == 0 ||
+      plan.reason == kReads || plan.reason == kTombstones ||
+      !search.conditions.allows_shortcuts || plan.has_little_space) {
+    return;
+  }
+  const bool takes_all = KeepsValuesInTables(search.options());
+  const uint64_t small_bytes =
+      search.options().target_file_size_base / PlanMaker::kSmallPartOfTarget;
   std::set<uint64_t> files;
-  const uint64_t bytes = SumOf(plan.tables(), &TableMetadata::blob_bytes);
   for (const auto& table : plan.tables()) {
-    for (const BlobUse& use : table->meta().blob_files) {
-      if (files.size() < max_files) files.insert(use.file.number);
+    const TableMetadata& meta = table->meta();
+    // Large files count half, because their merge takes long.
+    size_t halves = 0;
+    for (const BlobUse& use : meta.blob_files)
+      halves += use.file.size <= small_bytes ? 2 : 1;
+    const bool is_deep = halves > 2 * MaxBlobDepth();
+    for (const BlobUse& use : meta.blob_files) {
+      if (takes_all || (is_deep && IsSmallFor(meta, use)) ||
+          (plan.reason == kSmallTables && use.file.size <= small_bytes)) {
+        files.insert(use.file.number);
+      }
     }
   }
-  if (files.size() < max_files ||
-      plan.input_bytes() + bytes > space.target_budget / 2)
-    return;
-  plan.limits_blob_files = true;
-  plan.budget = BytesNeeded(plan);
+  if (files.empty()) return;
+  CompactionPlan merging = WithEmptied(search, plan, std::move(files));
+  merging.budget = BytesNeeded(merging);
+  // What is left must suffice for the garbage collection that finishes it.
+  if (merging.budget <= search.space.target_budget / 2 &&
+      merging.budget + search.conditions.left_by_reads <=
+          search.space.max_budget) {
+    plan = std::move(merging);
+  }
+}
+
+MaybePlan PlanForScatteredValues(const PlanSearch& search,
+                                 const TablePtr& table) {
+  std::set<uint64_t> files;
+  AddScattered(table->meta(), files);
+  if (files.empty()) return std::nullopt;
+  const CompactionPlan plan = WithEmptied(
+      search, search.Stay(CompactionPlan::Reason::kReads, kLastLevel, {table}),
+      std::move(files));
+  const uint64_t moved =
+      BlobBytesIn(table->meta().blob_files, plan.emptied_blob_files);
+  if (RatioOf(table->meta().size, moved) > kMaxBelowLevel0) return std::nullopt;
+  return search.IfFree(plan);
+}
+
+std::vector<uint64_t> BlobFilesOfRange(const Version& version,
+                                       const ColumnFamilyOptions& options,
+                                       std::optional<std::string_view> begin,
+                                       std::optional<std::string_view> end) {
+  constexpr size_t kFewTables = 4;
+  std::set<uint64_t> files;
+  for (const BlobSet::Entry& file : version.blobs().files()) {
+    if (file.remains && file.remains->Overlaps(version.order(), begin, end))
+      files.insert(file.number);
+  }
+  // These are files of a kind that the options no longer ask for.
+  for (int n = 0; n < Version::kLevels; ++n) {
+    for (const auto& table : version.Overlapping(n, begin, end)) {
+      for (const BlobUse& use : table->meta().blob_files) {
+        if (KeepsValuesInTables(options) ||
+            (Separates(options) && !use.file.is_automatic())) {
+          files.insert(use.file.number);
+        }
+      }
+    }
+  }
+  // If many tables must be rewritten anyway, their values are merged, so that
+  // the next call stays local. A call without bounds merges those of all
+  // tables.
+  const bool is_whole = !begin.has_value() && !end.has_value();
+  std::vector<const TableMetadata*> rewritten;
+  for (const auto& level : version.summaries()) {
+    for (const auto& table : level->tables) {
+      if (is_whole ||
+          std::ranges::any_of(table->meta().blob_files, [&](const auto& use) {
+            return files.contains(use.file.number);
+          })) {
+        rewritten.push_back(&table->meta());
+      }
+    }
+  }
+  if (is_whole || rewritten.size() > kFewTables) {
+    for (const TableMetadata* table : rewritten) AddScattered(*table, files);
+  }
+  return {files.begin(), files.end()};
 }
 
 }  // namespace lissom

@@ -165,9 +165,7 @@ uint64_t CompactionPlan::moved_blob_bytes() const {
   uint64_t bytes = 0;
   for (const auto& table : all) {
     const TableMetadata& meta = table->meta();
-    uint64_t moved = limits_blob_files
-                         ? meta.blob_bytes
-                         : BlobBytesIn(meta.blob_files, emptied_blob_files);
+    uint64_t moved = BlobBytesIn(meta.blob_files, emptied_blob_files);
     // The result of a merge onto such a value goes into the table. Each operand
     // may meet one value of each table.
     if (meta.blob_bytes > 0 && meta.blob_files.back().file.is_automatic()) {

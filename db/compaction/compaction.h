@@ -107,6 +107,8 @@ struct CompactionPlan {
   uint64_t id = 0;
   std::shared_ptr<const std::atomic<bool>> cancelled;
 
+  bool is_requested = false;  // It belongs to a call of CompactRange.
+
   // Also set by the scheduler: there may be no space for tables that grow.
   bool has_little_space = false;
   bool splits = false;  // It splits a table that is too large for the disk.
@@ -121,10 +123,6 @@ struct CompactionPlan {
   // merge operator or a filter.
   std::vector<uint64_t> emptied_blob_files;
   std::vector<uint64_t> damaged_blob_files;
-  // A request moves the values of automatic files into such files again.
-  bool keeps_values_apart = false;
-  // Any value may move, so that a new table refers to few blob files.
-  bool limits_blob_files = false;
   Erasure erasure;  // What its call of CompactRange must erase.
 
   bool stays_in_level() const { return start_level == output_level; }

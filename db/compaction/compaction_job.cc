@@ -114,9 +114,8 @@ CompactionAim AimOf(const CompactionPlan& plan) {
     return CompactionAim::kNoRemains;
   if (plan.reason == Reason::kSpace || plan.has_little_space)
     return CompactionAim::kNoGrowth;
-  // Only the plans of CompactRange can be cancelled.
-  return plan.cancelled != nullptr ? CompactionAim::kSmallTables
-                                   : CompactionAim::kSpeed;
+  return plan.is_requested ? CompactionAim::kSmallTables
+                           : CompactionAim::kSpeed;
 }
 
 bool CopiesValues(const CompactionPlan& plan, const OutputOptions& options) {
@@ -172,12 +171,7 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   options.blobs.files = &plan.version->blobs();
   options.blobs.emptied = plan.emptied_blob_files;
   options.blobs.damaged = plan.damaged_blob_files;
-  if (plan.limits_blob_files)
-    options.blobs.max_files = MaxBlobFilesOfTable(plan.version->blobs());
-  // Only the plans of CompactRange can be cancelled.
-  options.blobs.is_automatic = plan.cancelled != nullptr
-                                   ? plan.keeps_values_apart
-                                   : Separates(input.options, deps.source);
+  options.blobs.is_automatic = Separates(input.options);
   options.fill_cache = IsMuchCached({plan.inputs, plan.overlapping});
   // In level 0 the number of tables counts, so one table is better than
   // several. Small tables must also be merged into one table. Otherwise the
@@ -192,42 +186,53 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   return options;
 }
 
-// Sets result.has_erased, and notes the blob files that may have deleted data.
-void NoteDroppedValues(const CompactionInput& input, CompactionResult& result) {
+absl::Time NowOf(const OutputDeps& deps) {
+  return deps.now ? deps.now() : absl::UnixEpoch();
+}
+
+// Sets result.has_erased, and completes what the edit says about blob files.
+// Its blob_remains have no times yet. A file has deleted data if its remains
+// may belong to a key of `deleted`, even if the job has not read a reference
+// into it: the value may be small, or may have moved to another file.
+void NoteErasures(const CompactionInput& input, uint64_t now,
+                  BlobRemains deleted, CompactionResult& result) {
   const CompactionPlan& plan = input.plan;
+  const KeyOrder& order = plan.version->order();
   VersionEdit& edit = result.edit;
   uint64_t oldest = kNoDeletion;
-  uint64_t first = kNoDeletion;  // Of the tombstones in their first compaction.
-  std::map<uint64_t, uint64_t> dropped;  // Bytes, by blob file.
   for (const TablePtr& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
     const auto number = &VersionEdit::RemovedTable::number;
     if (std::ranges::count(edit.removed, meta.number, number) == 0) continue;
     const Erasure& kept = meta.erasure;
-    result.has_erased |=
-        SnapshotsBefore(kept.sequence, input.snapshots) < kept.snapshots ||
-        (kept.expiry != 0 && meta.first_expiry <= input.expired_by);
+    if (SnapshotsBefore(kept.sequence, input.snapshots) < kept.snapshots ||
+        (kept.expiry != 0 && meta.first_expiry <= input.expired_by)) {
+      result.has_erased = true;
+      deleted.Add(order, meta.smallest.user_key, meta.largest.user_key);
+    }
     oldest = std::min(oldest, result.has_erased ? 0 : meta.DeletionTime());
-    if (meta.deletion_time == 0) first = std::min(first, meta.DeletionTime());
-    for (const auto& [file, bytes] : meta.blob_files)
-      dropped[file.number] += bytes;
   }
   for (int n = 0; plan.removes() && n <= plan.start_level; ++n) {
     for (const TablePtr& table : plan.version->range_delete_tables(n))
       oldest = std::min(oldest, table->meta().DeletionTime());
   }
-  for (const auto& [level, table] : edit.added) {
-    for (const auto& use : table.blob_files)
-      dropped[use.file.number] -= use.bytes;
+  // Values were replaced no earlier than the tables that come down were made.
+  uint64_t replaced_at = now;
+  for (const TablePtr& table : plan.inputs) {
+    if (!plan.stays_in_level() && table->meta().creation_time != 0)
+      replaced_at = std::min(replaced_at, table->meta().creation_time);
   }
-  for (const BlobSet::Entry& entry : plan.version->blobs().files()) {
-    // Nothing says which small values an adopted WAL has, so any may be
-    // deleted.
-    const bool has_small = entry.file->info().bytes_without_remains() == 0;
-    const bool has_lost =
-        dropped.contains(entry.number) && dropped[entry.number] > 0;
-    const uint64_t time = has_lost ? oldest : has_small ? first : kNoDeletion;
-    if (time < entry.deletion_time) edit.blob_deletions[entry.number] = time;
+  for (const BlobSet::Entry& file : plan.version->blobs().files()) {
+    bool has_deleted = file.remains && file.remains->Overlaps(order, deleted);
+    if (const auto more = edit.blob_remains.find(file.number);
+        more != edit.blob_remains.end()) {
+      more->second.time = replaced_at;
+      has_deleted |= more->second.Overlaps(order, deleted);
+      if (file.remains && file.remains->Includes(order, more->second))
+        edit.blob_remains.erase(more);
+    }
+    if (has_deleted && oldest < file.deletion_time)
+      edit.blob_deletions[file.number] = oldest;
   }
 }
 
@@ -464,8 +469,12 @@ class Merge {
     if (result.end.has_value() && left_.empty())
       left_.push_back(PartialTableOf(plan_.inputs.back()->meta()));
     LISSOM_RETURN_IF_ERROR(parts_.back().FinishTables());
+    BlobRemains deleted;
     for (Part& part : parts_) {
       result.counts.Add(part.result.counts);
+      deleted.Add(deps_.source.order, part.result.deleted);
+      for (const auto& [file, remains] : part.result.remains)
+        result.edit.blob_remains[file].Add(deps_.source.order, remains);
       for (TableMetadata& table : part.result.tables) {
         const auto at = added.begin() + static_cast<ptrdiff_t>(result.outputs);
         if (result.outputs++ > 0 &&
@@ -480,7 +489,7 @@ class Merge {
         added.insert(at, {plan_.output_level, std::move(table)});
       }
     }
-    NoteDroppedValues(input_, result);
+    NoteErasures(input_, SecondsOf(NowOf(deps_)), std::move(deleted), result);
     if (result.outputs > 0) {
       LISSOM_RETURN_IF_ERROR(
           deps_.source.file_system->SyncDirectory(deps_.source.directory));
@@ -523,8 +532,8 @@ class Merge {
   // Old tombstones that only snapshots keep become an Erasure. Otherwise they
   // would pass their age on to all later tombstones of the table.
   void InheritErasure(TableMetadata& table) const {
-    const absl::Time now = deps_.now ? deps_.now() : absl::UnixEpoch();
-    auto time = static_cast<uint64_t>(std::max(ToUnixSeconds(now), int64_t{0}));
+    const absl::Time now = NowOf(deps_);
+    uint64_t time = SecondsOf(now);
     Erasure all = plan_.erasure;
     for (const TablePtr& input : plan_.tables()) {
       const TableMetadata& from = input->meta();
@@ -558,8 +567,7 @@ class Merge {
                                       : std::string_view(source.family_name),
          .output_level = plan_.output_level,
          .bottommost = IsBottommost(plan_),
-         // Only the plans of a request have a flag that cancels them.
-         .manual = plan_.cancelled != nullptr},
+         .manual = plan_.is_requested},
         /*is_full=*/plan_.inputs.size() + plan_.overlapping.size() ==
             plan_.version->TableCount(),
         older_snapshots});
@@ -643,13 +651,21 @@ absl::StatusOr<CompactionResult> RunCompaction(const OutputDeps& deps,
   }
   if (plan.is_only_an_edit()) {
     CompactionResult result;
+    BlobRemains deleted;
     for (const auto& table : plan.inputs) {
       const TableMetadata& meta = table->meta();
       result.edit.removed.push_back(
           {plan.start_level, meta.number, meta.family});
-      if (plan.moves()) result.edit.added.push_back({plan.output_level, meta});
+      if (plan.moves()) {
+        result.edit.added.push_back({plan.output_level, meta});
+        continue;
+      }
+      deleted.Add(deps.source.order, meta.smallest.user_key,
+                  meta.largest.user_key);
+      AddRemainsOf(deps.source.order, meta, result.edit.blob_remains);
     }
-    if (plan.removes()) NoteDroppedValues(input, result);
+    if (plan.removes())
+      NoteErasures(input, SecondsOf(NowOf(deps)), std::move(deleted), result);
     result.outputs = result.edit.added.size();
     return result;
   }

@@ -64,7 +64,7 @@ struct CompactionInput {
 };
 
 struct CompactionResult {
-  VersionEdit edit;     // Only tables and blob_deletions.
+  VersionEdit edit;     // Only tables, blob_deletions and blob_remains.
   OutputCounts counts;  // All 0 if the plan is only an edit.
   uint64_t read_bytes = 0;
   // The first elements of edit.added are new in their level. The others are

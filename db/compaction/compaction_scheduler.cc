@@ -48,7 +48,7 @@ MaybePlan CompactionScheduler::Next(const VersionPtr& version,
   }
   LISSOM_DCHECK(CheckPlan(*plan).ok());
   plan->id = last_id_ + 1;
-  if (!version->blobs().empty()) LimitBlobFiles(*plan, search.space);
+  if (!version->blobs().empty()) MergeBlobFiles(search, *plan);
   const std::shared_ptr<ManualCompaction> request = RequestOf(*plan);
   if (request == nullptr) {  // The caller of a request gets the error.
     plan->damaged_blob_files.assign(state_.quarantined.begin(),
@@ -229,9 +229,10 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
     if (is_full && (plan.budget == 0 || plan.is_try)) request->Stop(status);
   }
   if (plan.kind == CompactionPlan::Kind::kTrim) {
-    waits_to_trim_ &= KindOf(status) == kTrimWaits;
+    waits_to_trim_ &= TrimObstacleOf(status) == TrimObstacle::kWaitsForFiles;
     if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
-    if (KindOf(status) == kNoTrim) trim_at_ = now + absl::Minutes(10);
+    if (TrimObstacleOf(status) == TrimObstacle::kLasts)
+      trim_at_ = now + absl::Minutes(10);
   }
   if (is_full && !plan.splits) {
     largest_budget_ = plan.budget / 2;

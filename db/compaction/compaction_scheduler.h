@@ -101,6 +101,8 @@ class CompactionScheduler {
   uint64_t failures() const { return failures_; }
   // The last failure, with Severity::kJob; OK if a later plan has succeeded.
   const absl::Status& error() const { return error_; }
+  // Has a compaction found a corrupt file?
+  bool has_quarantine() const { return !state_.quarantined.empty(); }
   int running() const { return static_cast<int>(running_.size()); }
   // Plans get ascending ids when they begin.
   uint64_t last_id() const { return last_id_; }

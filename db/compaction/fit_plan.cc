@@ -93,7 +93,7 @@ bool MayBorrow(const CompactionPlan& plan) {
   const bool only_shapes = plan.reason == kLevel0Count ||
                            plan.reason == kLevelSize ||
                            plan.reason == kSmallTables || plan.reason == kReads;
-  return !only_shapes || plan.cancelled != nullptr || HasDeletes(plan);
+  return !only_shapes || plan.is_requested || HasDeletes(plan);
 }
 
 void StepSize::Add(const Version& version) {

@@ -38,8 +38,6 @@ struct CompactionSpace {
   // The part of `max_budget` that is reserved for plans that MayBorrow.
   uint64_t lendable = 0;
   uint64_t max_table_bytes = UINT64_MAX;  // See TargetWithin.
-  // The bytes that can be added before 75% of max_space_bytes is in use.
-  uint64_t spare_under_limit = UINT64_MAX;
 };
 
 // May the plan take space from the reserve? Not if it only keeps the tree in

@@ -178,6 +178,58 @@ uint64_t HiddenInMemtable(const Memtable& memtable, SequenceNumber sequence) {
   return bytes;
 }
 
+// Returns the size of the key's value if the newest version of the key that is
+// older than `owner` is in a blob file, and otherwise 0.
+absl::StatusOr<uint64_t> BlobBytesBelow(const Version& version, int level,
+                                        const TableFile& owner,
+                                        std::string_view key) {
+  const Version::Target target = version.TargetOf(key);
+  std::vector<const TableFile*> older;
+  for (size_t i = 0; level == 0 && i < version.level(0).size(); ++i) {
+    if (version.Covers(0, i, target))
+      older.push_back(version.level(0)[i].get());
+    if (version.level(0)[i].get() == &owner) older.clear();
+  }
+  for (int n = level + 1; n < Version::kLevels; ++n) {
+    if (const TableFile* table = version.TableFor(n, target))
+      older.push_back(table);
+  }
+  for (const TableFile* table : older) {
+    LISSOM_ASSIGN_OR_RETURN(const TablePin pin, table->Pin(kCompactionReads));
+    PointResult entry;
+    LISSOM_ASSIGN_OR_RETURN(
+        const bool found,
+        pin->Get(LookupKey(key, kMaxSequence), kCompactionReads, &entry));
+    if (!found) continue;
+    BlobReference reference;
+    return IsApart(entry.kind) && reference.Decode(entry.value)
+               ? reference.record_bytes()
+               : 0;
+  }
+  return 0;
+}
+
+uint64_t HiddenByTombstones(const CompactionPlan& plan, const TableFile& table,
+                            const std::function<bool()>& cancelled) {
+  if (table.meta().tombstones == 0 || !MeasuresTombstones(*plan.version))
+    return 0;
+  const absl::StatusOr<TablePin> pin = table.Pin(kCompactionReads);
+  if (!pin.ok()) return 0;
+  const uint64_t stride = (table.meta().tombstones - 1) / kSamplesPerTable + 1;
+  uint64_t seen = 0;
+  uint64_t bytes = 0;
+  const std::unique_ptr<InternalIterator> it =
+      (*pin)->NewIterator(kCompactionReads);
+  for (it->SeekToFirst(); it->Valid() && !cancelled(); it->Next()) {
+    if (it->key().kind() != EntryKind::kDelete || seen++ % stride != 0)
+      continue;
+    bytes += stride * BlobBytesBelow(*plan.version, plan.start_level, table,
+                                     it->key().user_key)
+                          .value_or(0);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 void MeasureInputs(const CompactionPlan& plan,
@@ -188,8 +240,10 @@ void MeasureInputs(const CompactionPlan& plan,
     table->set_hidden_bytes(0);
     PiecesOfTable pieces(*table);
     const auto piece_at = [&](std::string_view key) { return pieces.At(key); };
-    const uint64_t bytes =
-        HiddenSample(*plan.version, table.get(), piece_at).Bytes(cancelled);
+    uint64_t bytes = HiddenByTombstones(plan, *table, cancelled);
+    if (table->meta().range_deletes > 0)
+      bytes +=
+          HiddenSample(*plan.version, table.get(), piece_at).Bytes(cancelled);
     if (cancelled()) {
       table->set_hidden_bytes(TableFile::kNotMeasured);
       return;

@@ -10,6 +10,10 @@
 // range again and again does not seem to free more and more. Tables under a
 // cover do not count, because they need no compaction (dead_tables.h).
 //
+// The number of tombstones does not tell either if a few of the keys have most
+// of the bytes. So up to 32 tombstones of a table are looked up in older
+// tables, and the values that they hide in blob files count too.
+//
 // These functions read files, and ignore snapshots. What cannot be read does
 // not count. They throw std::bad_alloc, and the exceptions of a comparator.
 #ifndef LISSOM_DB_COMPACTION_HIDDEN_BYTES_H_
@@ -23,6 +27,11 @@
 #include "db/version/version.h"
 
 namespace lissom {
+
+// Tombstones are measured only if blob files have 25% of the family's bytes.
+inline bool MeasuresTombstones(const Version& version) {
+  return version.blobs().live_bytes() > version.TableBytes() / 3;
+}
 
 // Sets TableFile::hidden_bytes for the inputs of a plan that measures them.
 // Once cancelled() is true, the remaining ones stay without it.

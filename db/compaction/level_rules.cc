@@ -180,14 +180,17 @@ Version::Level SlowestTables(const LevelSummary& level) {
 
 // Returns a plan that takes an extra sorted run down, if reads have paid for
 // it. If that would rewrite too much, it may merge runs of level 0 instead.
+// Values are merged only in the last level, so that they move only once.
 MaybePlan MergeExtraRun(const PlanSearch& search, int level,
                         const TablePtr& table) {
-  if (level == kLastLevel || search.Waits(table)) return std::nullopt;
-  MaybePlan plan = search.ForTable(Reason::kReads, level, table);
+  if (search.Waits(table)) return std::nullopt;
+  MaybePlan plan = level == kLastLevel
+                       ? PlanForScatteredValues(search, table)
+                       : search.ForTable(Reason::kReads, level, table);
   if (!plan.has_value()) return plan;
   if (plan->moves()) {
     search.WidenMove(*plan, UINT64_MAX);
-  } else if (RewritesTooMuch(search, *plan)) {
+  } else if (level < kLastLevel && RewritesTooMuch(search, *plan)) {
     if (level > 0) return std::nullopt;
     plan = MergeLevel0(search, 2, search.MaxMergedBytes());
     // The oldest table must grow by half, or it would be rewritten too often.
@@ -199,7 +202,7 @@ MaybePlan MergeExtraRun(const PlanSearch& search, int level,
   // One run stays in a merge within level 0, and so do tombstones that a
   // snapshot needs.
   for (const auto& input :
-       std::span(plan->inputs).subspan(plan->stays_in_level() ? 1 : 0)) {
+       std::span(plan->inputs).subspan(plan->output_level == 0 ? 1 : 0)) {
     const bool all_see = search.conditions.AllSee(input->meta());
     lost +=
         Excess(input->lost_time(), all_see ? 0 : input->skipped_tombstones());
@@ -226,27 +229,6 @@ MaybePlan CompactDueLevel(const PlanSearch& search) {
     if (!plan.has_value()) continue;  // In use, or in quarantine.
     plan->score = due.score;
     return plan;
-  }
-  return std::nullopt;
-}
-
-// Waiting would not make a plan cheaper that rewrites little more than it
-// brings. A large level waits anyway, because every search would rank all its
-// tables. When it is due, its cheapest tables still go first.
-MaybePlan CompactCheapLevel(const PlanSearch& search) {
-  if (!search.conditions.allows_postponing) return std::nullopt;
-  const LevelTargets fixed =
-      ComputeLevelTargets(search.version(), search.options());
-  if (fixed == search.targets()) return std::nullopt;
-  for (const DueLevel& due :
-       DueLevelsOf(search.version(), fixed, search.claims().leaving)) {
-    if (search.version().level(due.level).size() > kMaxRankedTables) continue;
-    MaybePlan plan = PickLevel(search, due);
-    if (plan.has_value() && !plan->stays_in_level() &&
-        4 * TotalBytes(plan->overlapping) <= TotalBytes(plan->inputs)) {
-      plan->score = due.score;
-      return plan;
-    }
   }
   return std::nullopt;
 }

@@ -12,7 +12,7 @@ namespace {
 
 using Reason = CompactionPlan::Reason;
 
-uint64_t LargestOf(const Version& version, uint64_t TableMetadata::*field) {
+uint64_t LargestOf(const Version& version, uint64_t TableMetadata::* field) {
   uint64_t largest = 0;
   for (const auto& level : version.summaries())
     largest = std::max(largest, MaxOf(level->tables, field));
@@ -174,7 +174,6 @@ MaybePlan ManualCompaction::Want(const PlanMaker& maker) const {
     plan = maker.Down(Reason::kManual, level_, FirstChunk(maker, rest));
   }
   plan.emptied_blob_files = request_.emptied_blob_files;
-  plan.keeps_values_apart = request_.keeps_values_apart;
   plan.erasure = request_.erasure;
   return plan;
 }

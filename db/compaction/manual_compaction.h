@@ -71,9 +71,8 @@ class ManualCompaction {
     // If set, it only rewrites the tables for which this returns true, each in
     // its level. Those of level 0 go down.
     std::function<bool(const TableMetadata&)> only = nullptr;
-    // These three are as in CompactionPlan.
+    // These two are as in CompactionPlan.
     std::vector<uint64_t> emptied_blob_files = {};
-    bool keeps_values_apart = false;
     Erasure erasure = {};
   };
   ManualCompaction(Request request, uint64_t after_plan)

@@ -15,6 +15,7 @@ MaybePlan FreePlanOfRequest(PlanSearch& search) {
   for (const auto& request : search.requests) {
     MaybePlan plan = request->Want(search);
     if (!plan.has_value()) continue;
+    plan->is_requested = true;
     plan->cancelled = request->cancelled();
     if (search.IsFree(*plan)) return plan;
     search.Reserve(*plan);
@@ -26,12 +27,9 @@ MaybePlan FreePlanOfRequest(PlanSearch& search) {
 bool SpaceComesFirst(const PlanSearch& search) {
   return search.space.shortage > 0 && !search.Level0IsLong();
 }
-// Level 0 hides more garbage. With automatic files it need not become long to
-// slow writes down (blob_pressure.h).
+// An overdue level 0 hides more garbage, which slows writes down too.
 bool BlobsComeFirst(const PlanSearch& search) {
-  const bool is_automatic = search.version().blobs().automatic_files() > 0;
-  return IsBlobGarbageUrgent(search) &&
-         !(is_automatic ? search.Level0IsOverdue() : search.Level0IsLong());
+  return IsBlobGarbageUrgent(search) && !search.Level0IsOverdue();
 }
 
 // While a due level waits for running plans, less urgent plans do not start,
@@ -50,7 +48,6 @@ constexpr struct {
     {CollectBlobGarbage, kOtherRules, BlobsComeFirst},
     {CompactForReads, kDueRules},
     {CompactDueLevel, kDueRules},  // Most plans come from this one.
-    {CompactCheapLevel, kDueRules, NoLevelWaits},
     {ReclaimGarbage, kDueRules, NoLevelWaits},
     {MergeSmallTables, kDueRules, NoLevelWaits},
     {CollectBlobGarbage, kOtherRules},

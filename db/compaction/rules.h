@@ -18,6 +18,7 @@
 #include <optional>
 #include <set>
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include "absl/time/time.h"
@@ -137,7 +138,6 @@ PickAgain WhenToPickAgain(const Version& version,
 
 // The rules of level_rules.cc keep the tree in shape.
 MaybePlan CompactDueLevel(const PlanSearch& search);
-MaybePlan CompactCheapLevel(const PlanSearch& search);
 MaybePlan CompactForReads(const PlanSearch& search);
 MaybePlan MergeStuckLevel0(const PlanSearch& search);
 MaybePlan MergeSmallTables(const PlanSearch& search);
@@ -179,7 +179,7 @@ Erasure KeptIn(const TableMetadata& table, Erasure wanted,
 void AddShortcuts(const PlanMaker& maker, uint64_t target_budget,
                   CompactionPlan& plan);
 
-// --- blob_picker.cc frees the dead bytes of blob files ---
+// --- blob_picker.cc says which blob files are emptied ---
 
 // Returns a plan that is free and fits, if one is due. Files in quarantine are
 // left alone. Cost: constant if none is due; otherwise it looks at all blob
@@ -190,15 +190,31 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search);
 // that are due by size? Otherwise steady writes would leave them no turn.
 bool IsBlobGarbageUrgent(const PlanSearch& search);
 
-// Lets a plan that fits move values so that its tables refer to at most
-// MaxBlobFilesOfTable files, and adds these to its budget. It does so only if
-// its tables have that many, and the disk has ample space: a longer list costs
-// only memory.
-void LimitBlobFiles(CompactionPlan& plan, const CompactionSpace& space);
+// Returns when the first blob file must be emptied to erase its remains.
+absl::Time BlobErasureDueAt(const ColumnFamilyOptions& options,
+                            const BlobSet& blobs);
+
+// Lets a plan that fits merge the blob files of its tables, and adds their
+// values to its budget. It does so only if the disk has ample space, because a
+// greater depth costs only memory and the time of scans.
+void MergeBlobFiles(const PlanSearch& search, CompactionPlan& plan);
+
+// Returns a free plan that merges the scattered values of a table of the last
+// level, unless the table has more than ten times their size.
+MaybePlan PlanForScatteredValues(const PlanSearch& search,
+                                 const TablePtr& table);
+
+// Returns the blob files, ascending, that a CompactRange of these keys empties.
+// Its tables must have been compacted before.
+std::vector<uint64_t> BlobFilesOfRange(const Version& version,
+                                       const ColumnFamilyOptions& options,
+                                       std::optional<std::string_view> begin,
+                                       std::optional<std::string_view> end);
 
 // --- skipped_range.cc compacts what reads lose time on ---
 
-// Returns the time of the plan if it merges `tables` (merge_cost.h).
+// Returns the time of the plan if it merges `tables` (merge_cost.h), and moves
+// the values of its emptied blob files.
 uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
                     const Version::Level& tables);
 

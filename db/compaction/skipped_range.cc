@@ -125,7 +125,10 @@ uint64_t TimeOfPlan(const PlanSearch& search, const CompactionPlan& plan,
     bytes = Excess(bytes, 2 * MaxOf(tables, &TableMetadata::size));
     slowdown = std::max(1.0, slowdown / 4);
   }
-  return TimeOfMerging(SumOf(tables, &TableMetadata::entries), bytes, slowdown);
+  // Each value of a blob file is read by itself, and then written.
+  return TimeOfMerging(SumOf(tables, &TableMetadata::entries), bytes,
+                       slowdown) +
+         plan.moved_blob_bytes() / 8;
 }
 
 MaybePlan PlanForTombstones(const PlanSearch& search, int level,

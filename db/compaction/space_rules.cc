@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "db/compaction/dead_tables.h"
+#include "db/compaction/hidden_bytes.h"
 #include "db/compaction/rules.h"
 
 namespace lissom {
@@ -23,7 +24,7 @@ uint64_t UncompressedBytes(const TableMetadata& table) {
   return table.raw_key_bytes + table.raw_value_bytes + table.blob_bytes;
 }
 
-// The bytes that the range deletes of the table hide from all readers.
+// The bytes that the deletes of the table hide from all readers.
 uint64_t HiddenFromAll(const PlanSearch& search, const TableFile& table) {
   return search.conditions.AllSee(table.meta()) ? table.hidden_bytes() : 0;
 }
@@ -140,7 +141,7 @@ struct GarbageSearch {
   // With `takes_overwrites`, any table above the last level may be a candidate.
   void Run(bool takes_overwrites) {
     // CollectBlobGarbage empties these files, as soon as it has the space.
-    if (HasCome(ErasureDueAt(options, version.blobs().oldest_deletion())))
+    if (HasCome(BlobErasureDueAt(options, version.blobs())))
       LookAgainAfter(kSnapshotPoll);
     for (int n = 0; n <= kLastLevel; ++n) {
       const LevelSummary& level = version.summary(n);
@@ -269,9 +270,9 @@ struct GarbageSearch {
   PickAgain again = {};
 };
 
-// Returns the plan if it is free. The range deletes of its inputs must hide at
-// least a quarter as many bytes as it reads, and those that wait at the front
-// of a journal start no compaction.
+// Returns the plan if it is free. Measured deletes must hide at least 25% of
+// the weight of its tables, and those that wait at the front of a journal start
+// no compaction.
 MaybePlan PlanFor(const PlanSearch& search, const Garbage& garbage) {
   const auto& [level, table, reason, urgency, rank] = garbage;
   if (reason == Reason::kTombstones && urgency == Garbage::kDue)
@@ -280,7 +281,11 @@ MaybePlan PlanFor(const PlanSearch& search, const Garbage& garbage) {
   if (!plan.has_value() || reason != Reason::kRangeDelete) return plan;
   uint64_t hidden = 0;
   for (const auto& each : plan->inputs) hidden += HiddenFromAll(search, *each);
-  if (search.Waits(table) || hidden < plan->input_bytes() / 4) plan.reset();
+  if (table->meta().range_deletes == 0) plan->reason = Reason::kTombstones;
+  if (search.Waits(table) ||
+      hidden < SumOf(plan->tables(), &TableMetadata::weight) / 4) {
+    plan.reset();
+  }
   return plan;
 }
 
@@ -383,7 +388,10 @@ MaybePlan MeasureRangeDeletes(const PlanSearch& search) {
   if (search.claims().measures) return std::nullopt;
   for (int n = 0; n < kLastLevel; ++n) {
     Version::Level inputs;
-    for (const auto& table : search.version().range_delete_tables(n)) {
+    const LevelSummary& level = search.version().summary(n);
+    for (const auto& table : MeasuresTombstones(search.version())
+                                 ? level.with_removable
+                                 : level.with_range_deletes) {
       if (!table->is_measured()) inputs.push_back(table);
       if (inputs.size() == kMaxTables) break;
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
 #include "db/data_files/ingest_mark.h"
 #include "db/filename.h"
@@ -17,20 +18,33 @@
 namespace lissom {
 namespace {
 
-absl::Status NoTrim(ErrorKind why, absl::string_view text) {
-  return WithDetail(
-      absl::CancelledError(absl::StrCat("the table cannot be trimmed: ", text)),
-      {.kind = why});
+constexpr char kObstacleUrl[] = "lissom/table_trim.h#TrimObstacle";
+
+absl::Status NoTrim(TrimObstacle why, absl::string_view text) {
+  absl::Status status =
+      absl::CancelledError(absl::StrCat("the table cannot be trimmed: ", text));
+  status.SetPayload(
+      kObstacleUrl,
+      absl::Cord(why == TrimObstacle::kLasts ? "lasts" : "waits"));
+  return status;
 }
 
 // A file system need not have holes and links.
 absl::Status OrNoTrim(const absl::Status& status) {
-  if (absl::IsUnavailable(status)) return NoTrim(kTrimWaits, status.message());
+  if (absl::IsUnavailable(status))
+    return NoTrim(TrimObstacle::kWaitsForFiles, status.message());
   if (status.ok() || IsTransient(status)) return status;
-  return NoTrim(kNoTrim, status.message());
+  return NoTrim(TrimObstacle::kLasts, status.message());
 }
 
 }  // namespace
+
+TrimObstacle TrimObstacleOf(const absl::Status& status) {
+  const auto why = status.GetPayload(kObstacleUrl);
+  return !why.has_value()  ? TrimObstacle::kNone
+         : *why == "lasts" ? TrimObstacle::kLasts
+                           : TrimObstacle::kWaitsForFiles;
+}
 
 absl::StatusOr<TrimEnd> BeginTrim(const OutputDeps& deps,
                                   const CompactionPlan& plan) {
@@ -60,7 +74,8 @@ absl::StatusOr<TrimEnd> BeginTrim(const OutputDeps& deps,
     first = p;
     end = offset;
   }
-  if (end <= begin) return NoTrim(kNoTrim, "it has too few blocks");
+  if (end <= begin)
+    return NoTrim(TrimObstacle::kLasts, "it has too few blocks");
   // An ingested file has each key once, so its separators are behind them.
   const std::unique_ptr<InternalIterator> it =
       reader->NewIterator(kCompactionReads);
@@ -69,7 +84,8 @@ absl::StatusOr<TrimEnd> BeginTrim(const OutputDeps& deps,
   if (!it->Valid() || index.top->Find(it->key(), order) != first)
     return CorruptionError(path, end, "keys are not where the index says");
   if (end - begin > plan.budget)
-    return NoTrim(kTrimWaits, "the disk has no space for a part of it");
+    return NoTrim(TrimObstacle::kWaitsForFiles,
+                  "the disk has no space for a part of it");
   return TrimEnd{std::string(it->key().user_key), end};
 }
 
@@ -89,7 +105,7 @@ absl::Status LinkRest(const OutputDeps& deps, const CompactionPlan& plan,
                         static_cast<double>(table.size - rest.size);
   if ((growth - 1) * static_cast<double>(table.size) >
       static_cast<double>(plan.budget)) {
-    return NoTrim(kNoTrim,
+    return NoTrim(TrimObstacle::kLasts,
                   "with the family's compression it would fill the disk");
   }
   // Of tables with equal sequences, level 0 gives up the lowest numbers first.

@@ -22,14 +22,16 @@
 #include "absl/status/statusor.h"
 #include "db/compaction/compaction.h"
 #include "db/output/table_output.h"
-#include "lissom/status.h"
 
 namespace lissom {
 
-// A trim that is not possible ends with kCancelled, and with one of these
-// kinds. It may be possible as soon as files are removed, or probably never.
-inline constexpr ErrorKind kTrimWaits = ErrorKind::kStalled;
-inline constexpr ErrorKind kNoTrim = ErrorKind::kPermission;
+// A trim that is not possible ends with kCancelled, and its status says why.
+enum class TrimObstacle : uint8_t {
+  kNone,
+  kWaitsForFiles,  // It may be possible as soon as files are removed.
+  kLasts,          // It will probably never be possible.
+};
+TrimObstacle TrimObstacleOf(const absl::Status& status);
 
 // The first key that stays, and the offset of its block in the file.
 struct TrimEnd {

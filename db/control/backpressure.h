@@ -19,9 +19,11 @@
 // the last obstacle is awaited in the queue. A write that has no obstacle may
 // still be delayed, so that writes seldom reach one (slowdown.h).
 //
-// Three waits do not concern room, and are elsewhere: for the manifest when a
+// Four waits do not concern room, and are elsewhere: for the manifest when a
 // seal needs a new WAL (memtable_sealer.h), for a Resume that is running
-// (error_handler.h), and for keys that a transaction has locked (submitter.h).
+// (error_handler.h), for an ingestion that holds back the writes to its keys
+// (db/write/write_queue.h), and for keys that a transaction has locked
+// (submitter.h).
 //
 // Invariant: a write waits only for a job that runs or is due. If there is
 //   none, it continues or fails (docs/internals/engine.md, "Why every wait

@@ -59,6 +59,9 @@ bool IdleWatch::FlushMayFreeMuch() {
     }
     bytes += (version->TableBytes() + version->blobs().live_bytes()) / entries *
              keyspace.active()->entries();
+    // A few deletes may hide most of the bytes in blob files.
+    if (keyspace.active()->deletes() > 0)
+      bytes += version->blobs().live_bytes();
   });
   return bytes > deps_.space.table_bytes() / kPartOfTables;
 }

@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "db/compaction/blob_pressure.h"
-
 namespace lissom {
 namespace {
 
@@ -64,18 +62,17 @@ std::optional<Slowdown::Rate> Slowdown::RateOf(Keyspace& keyspace, bool low_pri,
     room = std::min(room, std::max(level0, 1.0) * table / 2);
   if (!no_slowdown || !pressure.is_catching_up)
     limit(StallCause::kLevel0Files, pressure.level0, room, throttle.level0);
-  const double garbage =
-      BlobGarbagePressure(*version, options, keyspace.write_buffer_size());
-  // The higher of the two is in pressure.pending.
-  if (pressure.pending > garbage) {
+  if (pressure.pending > pressure.garbage) {
     limit(StallCause::kPendingCompaction, pressure.pending,
           (1 - pressure.pending) * 2 *
               options.level0_file_num_compaction_trigger * table,
           throttle.level0);
-  } else if (garbage >= WriteThrottle::kMinPressure) {
-    const double rate = RateWhileSpaceIsFreed(garbage);
+  }
+  if (pressure.garbage >= WriteThrottle::kMinPressure) {
+    const double rate = keyspace.collection_rate().ForWrites(
+        now, pressure.garbage, keyspace.write_buffer_size());
     if (!lowest.has_value() || rate < lowest->bytes_per_second)
-      lowest = {StallCause::kPendingCompaction, rate};
+      lowest = {StallCause::kPendingCompaction, rate, lowest.has_value()};
   }
   return lowest;
 }
@@ -117,13 +114,16 @@ absl::StatusOr<Slowdown::Delay> Slowdown::Charge(
     if (keyspace == nullptr) continue;
     const auto rate = RateOf(*keyspace, low_pri, now, no_slowdown);
     if (!rate.has_value()) continue;
+    FamilyThrottle& throttle = keyspace->throttle();
+    Pacer& pacer = low_pri ? throttle.low_pri_pacer : throttle.pacer;
     // Near max_space_bytes, deletes must not be rejected, as they free space.
     if (no_slowdown &&
-        deps_.state.throttle().cause() != StallCause::kSpaceLimit)
+        deps_.state.throttle().cause() != StallCause::kSpaceLimit &&
+        (rate->is_near_stop ||
+         Pacer(pacer).Admit(now, 0, 1) > absl::ZeroDuration())) {
       return StalledError(rate->cause);
-    FamilyThrottle& throttle = keyspace->throttle();
-    charge(low_pri ? throttle.low_pri_pacer : throttle.pacer, share.bytes,
-           *rate, share.family);
+    }
+    charge(pacer, share.bytes, *rate, share.family);
   }
   return longest;
 }

@@ -9,6 +9,10 @@
 //   level0_files        tables up to the stop trigger      to compact level 0
 //   pending_compaction  shrinks from soft to hard limit    to compact level 0
 //
+// Garbage in blob files is reported as pending_compaction too. It never stops
+// writes, but limits them to a multiple of the rate at which it is collected
+// (db/compaction/blob_pressure.h).
+//
 // Once level 0 has slowed writes down, they stay slow until no compaction is
 // due, because a fast writer would otherwise alternate between full speed and a
 // crawl. So the rate follows the disk, and writes seldom reach a limit, where
@@ -54,7 +58,8 @@ class Slowdown {
       : deps_(deps), budget_(budget) {}
 
   // Returns the delay of a write, and charges its bytes to later writes.
-  // kUnavailable: the write has `no_slowdown`, and is rejected.
+  // kUnavailable: the write has `no_slowdown`, and would have to wait or
+  // come closer to a stop.
   absl::StatusOr<Delay> Charge(std::span<const FamilyShare> shares,
                                bool low_pri, bool no_slowdown,
                                absl::Duration now) LISSOM_DB_LOCKED;
@@ -76,6 +81,7 @@ class Slowdown {
   struct Rate {
     StallCause cause = StallCause::kMemtables;
     double bytes_per_second = 0;
+    bool is_near_stop = true;  // False: only garbage limits the writes.
   };
 
   // The rate for the writes to a column family. nullopt: there is no limit.

@@ -79,7 +79,6 @@ class BlobFile {
 
   const BlobFileInfo& info() const { return info_; }
   const std::string& path() const { return path_; }
-  Separation& separation() const { return *source_->separation; }
 
   // Returns the value if it is in the cache, otherwise null. Counts a hit or a
   // miss. Requires: the caller is inside an EpochGuard, and takes a Ref if it

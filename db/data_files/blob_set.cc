@@ -21,6 +21,29 @@ std::vector<BlobUse> SortedUsesOf(BlobSet::Tables tables) {
   return uses;
 }
 
+// If nothing says where the remains are, as in the files of release 0.8.0, they
+// may be anywhere. A file that must be erased at once keeps no ranges either,
+// because their keys must leave the manifest before the file is gone.
+void UpdateRemains(const TableSource& source, const RemainsByFile* all,
+                   BlobSet::Entry& entry) {
+  if (!entry.may_have_remains()) return entry.remains.reset();
+  const bool has_more = all != nullptr && all->contains(entry.number);
+  if (!has_more && entry.remains != nullptr && entry.deletion_time != 0) return;
+  BlobRemains remains = entry.remains ? *entry.remains : BlobRemains();
+  if (has_more) remains.Add(source.order, all->at(entry.number));
+  if (entry.deletion_time == 0 ||
+      (remains.ranges.empty() && !remains.is_anywhere)) {
+    remains = {.time = 0, .is_anywhere = true};
+  }
+  // Their memory counts towards the cache, like the other metadata.
+  size_t bytes = sizeof remains;
+  for (const auto& range : remains.ranges)
+    bytes += sizeof range + range.first.capacity() + range.second.capacity();
+  const auto held = std::make_shared<std::pair<BlobRemains, CacheReservation>>(
+      std::move(remains), CacheReservation(source.cache, bytes));
+  entry.remains = {held, &held->first};
+}
+
 }  // namespace
 
 absl::Status MalformedBlobReferenceError() {
@@ -29,7 +52,8 @@ absl::Status MalformedBlobReferenceError() {
 
 absl::StatusOr<BlobSet> BlobSet::With(
     const std::shared_ptr<const TableSource>& source, Tables removed,
-    Tables added, const BlobDeletions* deletions) const {
+    Tables added, const BlobDeletions* deletions,
+    const RemainsByFile* remains) const {
   BlobSet next;
   next.files_.reserve(files_.size());
   auto old = files_.begin();
@@ -61,6 +85,10 @@ absl::StatusOr<BlobSet> BlobSet::With(
     if (deletions != nullptr && deletions->contains(entry.number))
       time = std::min(time, deletions->at(entry.number));
     next.oldest_deletion_ = std::min(next.oldest_deletion_, time);
+    UpdateRemains(*source, remains, entry);
+    if (entry.remains != nullptr)
+      next.oldest_remains_ =
+          std::min(next.oldest_remains_, entry.remains->time);
     next.file_bytes_ += entry.file->info().size;
     next.live_bytes_ += entry.live_bytes;
     next.dead_bytes_ += entry.dead_bytes();

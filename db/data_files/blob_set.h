@@ -19,6 +19,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "db/data_files/blob_file.h"
+#include "db/data_files/blob_remains.h"
 #include "db/data_files/table_file.h"
 
 namespace lissom {
@@ -36,6 +37,8 @@ class BlobSet {
     // and these count twice.
     uint64_t live_bytes = 0;
     uint64_t deletion_time = kNoDeletion;  // See BlobDeletions.
+    // Null unless may_have_remains().
+    std::shared_ptr<const BlobRemains> remains = nullptr;
 
     uint64_t dead_bytes() const {
       const uint64_t records = file->info().size - kBlobHeaderBytes;
@@ -55,7 +58,8 @@ class BlobSet {
   // the uses of these tables.
   absl::StatusOr<BlobSet> With(const std::shared_ptr<const TableSource>& source,
                                Tables removed, Tables added,
-                               const BlobDeletions* deletions = nullptr) const;
+                               const BlobDeletions* deletions = nullptr,
+                               const RemainsByFile* remains = nullptr) const;
 
   bool empty() const { return files_.empty(); }
   const std::vector<Entry>& files() const { return files_; }  // By number.
@@ -65,11 +69,10 @@ class BlobSet {
   uint64_t live_bytes() const { return live_bytes_; }
   uint64_t dead_bytes() const { return dead_bytes_; }
   uint64_t oldest_deletion() const { return oldest_deletion_; }
+  uint64_t oldest_remains() const { return oldest_remains_; }
   // The number and the size of the automatic files.
   uint64_t automatic_files() const { return automatic_files_; }
   uint64_t automatic_bytes() const { return automatic_bytes_; }
-  // That of the column family. Requires: the set is not empty.
-  Separation& separation() const { return files_.front().file->separation(); }
 
   // Returns the file of the reference. kDataLoss: it is not in the set, or has
   // no such place.
@@ -89,6 +92,7 @@ class BlobSet {
   uint64_t live_bytes_ = 0;
   uint64_t dead_bytes_ = 0;
   uint64_t oldest_deletion_ = kNoDeletion;
+  uint64_t oldest_remains_ = kNoDeletion;
   uint64_t automatic_files_ = 0;
   uint64_t automatic_bytes_ = 0;
 };

@@ -148,7 +148,7 @@ TableFile::TableFile(std::shared_ptr<const TableSource> source,
              MaxIndexBytes(source_.get(), metadata_)) {
   if (source_ == nullptr) return;
   source_->open_tables->AddMetadata(share_.bytes());
-  if (metadata_.range_deletes > 0) set_hidden_bytes(kNotMeasured);
+  if (metadata_.Hides() > 0) set_hidden_bytes(kNotMeasured);
 }
 
 TableFile::~TableFile() {

@@ -3,6 +3,7 @@
 #ifndef LISSOM_DB_DATA_FILES_TABLE_FILE_H_
 #define LISSOM_DB_DATA_FILES_TABLE_FILE_H_
 
+#include <algorithm>
 #include <atomic>
 #include <cstdint>
 #include <memory>
@@ -11,10 +12,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "db/data_files/family_dictionaries.h"
 #include "db/data_files/merge_cost.h"
 #include "db/data_files/open_tables.h"
-#include "db/data_files/separation.h"
 #include "db/data_files/skip_samples.h"
 #include "db/data_files/view_ages.h"
 #include "lissom/file_system.h"
@@ -44,14 +45,9 @@ struct Cover {
 inline constexpr uint64_t kHiddenByRangeDelete = 1000;
 inline constexpr uint64_t kNoDeletion = UINT64_MAX;
 
-// How much values in blob files add to the weight of a table. If they added
-// nothing, a few tiny tables would stand for all data, and each compaction
-// would concern all of it. They do not count in full, because a compaction that
-// only carries references spends its time on syncs, one or two for each table.
-// But values in automatic files do, because they may return to their table, and
-// must leave no more garbage in the upper levels than they would there.
-inline uint64_t BlobWeight(const BlobFileInfo& file, uint64_t blob_bytes) {
-  return file.is_automatic() ? blob_bytes : blob_bytes / 4;
+// The manifest has its times in seconds since 1970.
+inline uint64_t SecondsOf(absl::Time time) {
+  return static_cast<uint64_t>(std::max<int64_t>(absl::ToUnixSeconds(time), 0));
 }
 
 // The blocks of a new table that were put into the cache while it was written.
@@ -148,12 +144,9 @@ struct TableMetadata {
     return Hides() > 0 && time != 0 ? time : kNoDeletion;
   }
 
-  // The size by which levels become due and tables end (BlobWeight).
-  uint64_t weight() const {
-    return blob_files.empty()
-               ? size
-               : size + BlobWeight(blob_files.back().file, blob_bytes);
-  }
+  // The size by which levels become due and tables end. Values in blob files
+  // count in full, so upper levels hide no more garbage than without them.
+  uint64_t weight() const { return size + blob_bytes; }
 
   // The blob file that was written or adopted together with the table, or null.
   // Only this one has a higher number than the table.
@@ -212,7 +205,9 @@ struct TableSource {
       std::make_shared<LazyDictionaries>();
   std::shared_ptr<MergeSpeed> merge_speed = std::make_shared<MergeSpeed>();
   std::shared_ptr<ViewAges> view_ages = std::make_shared<ViewAges>();
-  std::shared_ptr<Separation> separation = std::make_shared<Separation>();
+  // How many flushes could not adopt their WAL. Relaxed: it only guides them.
+  std::shared_ptr<std::atomic<int>> failed_adoptions =
+      std::make_shared<std::atomic<int>>(0);
 };
 
 // No other family has this name.
@@ -329,7 +324,7 @@ class TableFile {
   const MergeSpeed& merge_speed() const;
   ViewAges& view_ages() const;
 
-  // The bytes that the range deletes of this table hide in older tables and in
+  // The bytes that the deletes of this table hide in older tables and in
   // itself (db/compaction/hidden_bytes.h). The estimate is only in memory.
   static constexpr uint64_t kNotMeasured = UINT64_MAX;
   bool is_measured() const {

@@ -5,8 +5,6 @@
 #include <iterator>
 #include <utility>
 
-#include "db/compaction/blob_pressure.h"
-
 namespace lissom {
 namespace {
 
@@ -111,16 +109,25 @@ Keyspace::Pressure Keyspace::PressureOf(const Version& version,
           static_cast<double>(compactions_.PendingBytes(version)),
           static_cast<double>(pending),
           static_cast<double>(options.hard_pending_compaction_bytes_limit))};
-  pressure.pending =
-      std::max(pressure.pending,
-               BlobGarbagePressure(version, options, write_buffer_size()));
+  // Waiting does not help if a corrupt file may block the collection.
+  if (!version.blobs().empty() && !compactions_.has_quarantine()) {
+    pressure.garbage = BlobGarbagePressure(
+        version, compactions_.Targets(version), write_buffer_size());
+    pressure.pending = std::max(pressure.pending, pressure.garbage);
+  }
   pressure.is_catching_up =
       pressure.level0 <= 0 && throttle_ != nullptr && throttle_->is_catching_up;
   if (pressure.is_catching_up) pressure.level0 = WriteThrottle::kMinPressure;
   return pressure;
 }
 
+void Keyspace::NoteWritten(uint64_t bytes) {
+  collection_rate_.NoteWritten(metrics_.Now(), bytes);
+}
+
 void Keyspace::NoteProgress(const Version& version) {
+  if (!version.blobs().empty())
+    collection_rate_.NotePressure(metrics_.Now(), PressureOf(version).garbage);
   const bool is_behind = compactions_.PendingBytes(version) > 0;
   if (!is_behind) NotePostponed(version);
   const auto tables = std::ssize(version.level(0));

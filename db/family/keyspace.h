@@ -32,6 +32,7 @@
 #include <optional>
 #include <vector>
 
+#include "db/compaction/blob_pressure.h"
 #include "db/compaction/compaction_scheduler.h"
 #include "db/data_files/logged_values.h"
 #include "db/db_mutex.h"
@@ -73,6 +74,7 @@ class Keyspace {
   struct Pressure {
     double level0 = 0;   // Tables of level 0.
     double pending = 0;  // Bytes that compactions still have to rewrite.
+    double garbage = 0;  // Of blob files. `pending` is at least as high.
     // Level 0 is below its trigger again, and has a pressure only because
     // compactions are still catching up.
     bool is_catching_up = false;
@@ -130,6 +132,11 @@ class Keyspace {
   // Tells the throttle that the tables have changed, or that a compaction has
   // begun or ended.
   void NoteProgress(const Version& version) LISSOM_DB_LOCKED;
+  // A step of a compaction has written so many bytes.
+  void NoteWritten(uint64_t bytes) LISSOM_DB_LOCKED;
+  const CollectionRate& collection_rate() const LISSOM_DB_LOCKED {
+    return collection_rate_;
+  }
 
   // Null: no change came since the last Seal.
   const Ref<const Memtable>& active() const LISSOM_DB_LOCKED { return active_; }
@@ -206,6 +213,7 @@ class Keyspace {
   std::vector<CompressionStep> steps_ ABSL_GUARDED_BY(db_mutex);  // To come.
   std::atomic<size_t> write_buffer_size_;  // Relaxed: only a number.
   std::unique_ptr<FamilyThrottle> throttle_ ABSL_GUARDED_BY(db_mutex);
+  CollectionRate collection_rate_ ABSL_GUARDED_BY(db_mutex);
   CompactionScheduler compactions_ ABSL_GUARDED_BY(db_mutex);
   Reader reader_;  // Only Publish needs mu_.
 };

@@ -69,6 +69,7 @@ absl::Status RemoveAsLeader(const DbDeps& deps, const Family& family,
   LISSOM_RETURN_IF_ERROR(deps.writes.latched());
   if (family.leaving.load()) return DroppedFamilyError();
   Keyspace& keyspace = family.keyspace();
+  const uint64_t now = SecondsOf(deps.options.clock->Now());
   VersionEdit edit;
   {
     MutexLock lock(deps.mu);
@@ -79,6 +80,14 @@ absl::Status RemoveAsLeader(const DbDeps& deps, const Family& family,
           {.level = level, .number = number, .family = family.id});
     }
     if (edit.removed.empty()) return absl::OkStatus();
+    const std::shared_ptr<const Version> version = keyspace.version();
+    for (const auto& level : version->summaries()) {
+      for (const auto& table : level->tables) {
+        if (claims.tables.contains(table->meta().number))
+          AddRemainsOf(keyspace.order(), table->meta(), edit.blob_remains);
+      }
+    }
+    for (auto& [file, remains] : edit.blob_remains) remains.time = now;
     claims.leaving = claims.tables;
     keyspace.compactions().SetIngestionClaims(std::move(claims));
   }

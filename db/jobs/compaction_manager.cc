@@ -83,8 +83,7 @@ CompactionSpace CompactionManager::SpaceForCompactions() {
           .lendable = sizes.free == UINT64_MAX
                           ? 0
                           : std::min(budget.for_step, sizes.reserved),
-          .max_table_bytes = budget.max_table_bytes,
-          .spare_under_limit = budget.spare_under_limit};
+          .max_table_bytes = budget.max_table_bytes};
 }
 
 bool CompactionManager::HasSpaceForGarbage(uint64_t flush_bytes) {

@@ -233,8 +233,7 @@ class CompactionManager::Run {
       LISSOM_ASSIGN_OR_RETURN(std::optional<std::string> end, RunStep(rest));
       if (!end.has_value()) return absl::OkStatus();
       if (family_->reader().dropped()) return DroppedFamilyError();
-      if (IsCancelled() ||
-          (compactions_are_interrupted && rest.cancelled == nullptr))
+      if (IsCancelled() || (compactions_are_interrupted && !rest.is_requested))
         return absl::CancelledError("the job was cancelled");
       DropStep(rest, *std::move(end), keyspace.version());
       if (rest.inputs.empty()) return absl::OkStatus();
@@ -306,7 +305,7 @@ class CompactionManager::Run {
     constexpr char kText[] =
         "no space for the next step: replaced tables are still in use";
     // This status would end a request. It goes on after the other one.
-    if (step.cancelled == nullptr) return absl::CancelledError(kText);
+    if (!step.is_requested) return absl::CancelledError(kText);
     return WithDetail(absl::ResourceExhaustedError(kText),
                       {.kind = ErrorKind::kNoSpace});
   }
@@ -393,6 +392,7 @@ class CompactionManager::Run {
       // its inputs, reads use them until the next View.
       QuietlyLocked([&]() LISSOM_DB_LOCKED {
         LISSOM_SYNC_POINT("CompactionManager:BeforeCompactionView");
+        keyspace.NoteWritten(counts.bytes_written + counts.blob_bytes_written);
         keyspace.PublishView();
       });
       keyspace.reader().DeleteAfterIterators();

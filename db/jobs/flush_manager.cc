@@ -5,6 +5,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "db/compaction/part_runner.h"
+#include "db/data_files/blob_depth.h"
 #include "db/output/flush_job.h"
 #include "util/error.h"
 #include "util/guarded.h"
@@ -33,7 +34,7 @@ absl::StatusOr<FlushResult> FlushMemtables(
     input.may_separate =
         deps.compactions.HasSpaceForGarbage(sealed->memtable->memory_bytes());
     // A WAL that is also kept for change feeds would count twice.
-    if (deps.options.keep_wal_bytes == 0)
+    if (deps.options.keep_wal_bytes == 0 || blob_limits_are_small)
       input.wal = sealed->logged_values.get();
     input.close_wal = [&deps, sealed] {
       return deps.writes.SyncEndedLogs(sealed->next_log_number);
@@ -242,6 +243,8 @@ absl::Status FlushManager::Install(Group& group, VersionEdit& edit) {
     families.insert(flushing.family->id);
     edit.added.insert(edit.added.end(), flushing.tables.added.begin(),
                       flushing.tables.added.end());
+    edit.blob_remains.insert(flushing.tables.blob_remains.begin(),
+                             flushing.tables.blob_remains.end());
     if (flushing.sealed.has_unlogged) edit.needs_proof = true;
   }
   LISSOM_RETURN_IF_ERROR(SyncNames(edit));

@@ -1,7 +1,6 @@
 #include "db/jobs/range_compaction.h"
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <set>
 #include <utility>
@@ -62,9 +61,7 @@ struct RangeCompaction {
                  .erasure = erasure}));
     if (is_thorough() && (begin_.has_value() || end_.has_value()))
       LISSOM_RETURN_IF_ERROR(DropRangeDeletes(erasure));
-    LISSOM_RETURN_IF_ERROR(EmptyAutomaticFiles());
-    LISSOM_RETURN_IF_ERROR(
-        EmptyBlobFiles(RequestedFilesToEmpty(), is_thorough()));
+    LISSOM_RETURN_IF_ERROR(EmptyBlobFiles());
     LISSOM_RETURN_IF_ERROR(RewriteTablesWithRemains());
     if (is_thorough()) LISSOM_RETURN_IF_ERROR(RenewManifest());
     LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
@@ -102,62 +99,12 @@ struct RangeCompaction {
     return Compact(std::move(request));
   }
 
-  // Nothing says which keys the remains in such a file belong to. A thorough
-  // call takes all files, so that it leaves the tree that is fastest to scan.
-  absl::Status EmptyAutomaticFiles() {
-    const size_t min_size = keyspace_.CopyOfOptions().min_blob_size;
-    const bool takes_all = is_thorough() || min_size == 0;
-    std::vector<uint64_t> files;
-    {
-      const BorrowedVersion version(deps_.cleaner, keyspace_);
-      for (const BlobSet::Entry& entry : version->blobs().files()) {
-        if (entry.file->info().is_automatic() &&
-            (takes_all || entry.may_have_remains())) {
-          files.push_back(entry.number);
-        }
-      }
-    }
-    Separation& separation = *keyspace_.source().separation;
-    if (!files.empty()) separation.Stop();
-    absl::Status status = EmptyBlobFiles(files, /*everywhere=*/true,
-                                         min_size == Options::kAutoBlobSize);
-    if (!begin_.has_value() && !end_.has_value()) separation.Restart();
-    return status;
-  }
-
-  // The result is in ascending order.
-  std::vector<uint64_t> RequestedFilesToEmpty() const {
-    const size_t min_size = keyspace_.CopyOfOptions().min_blob_size;
-    const bool all_of_range =
-        min_size == 0 || min_size == Options::kAutoBlobSize;
-    const BorrowedVersion version(deps_.cleaner, keyspace_);
-    std::vector<uint64_t> files;
-    if (version->blobs().empty()) return files;
-    std::map<uint64_t, uint64_t> bytes_in_range;
-    for (int n = 1; n < Version::kLevels; ++n) {
-      for (const auto& table : version->Overlapping(n, begin_, end_)) {
-        for (const BlobUse& use : table->meta().blob_files)
-          bytes_in_range[use.file.number] += use.bytes;
-      }
-    }
-    for (const BlobSet::Entry& file : version->blobs().files()) {
-      const uint64_t in_range = bytes_in_range[file.number];
-      if (file.file->info().is_automatic()) continue;
-      if ((all_of_range && in_range > 0) ||
-          (file.may_have_remains() &&
-           (is_thorough() || in_range == file.live_bytes))) {
-        files.push_back(file.number);
-      }
-    }
-    return files;
-  }
-
   // A blob file stays until its last value has moved. So each request empties
-  // only as many files as the disk has space for. If there are several, each
-  // would write again what the earlier ones have put into the tables. So unless
-  // the user has set min_blob_size, the values then go into new files.
-  absl::Status EmptyBlobFiles(const std::vector<uint64_t>& files,
-                              bool everywhere, bool may_keep_apart = false) {
+  // only as many files as the disk has space for.
+  absl::Status EmptyBlobFiles() {
+    const std::vector<uint64_t> files =
+        BlobFilesOfRange(*BorrowedVersion(deps_.cleaner, keyspace_),
+                         keyspace_.CopyOfOptions(), begin_, end_);
     for (size_t next = 0; next < files.size();) {
       if (next > 0) LISSOM_RETURN_IF_ERROR(RemoveReplacedFiles());
       std::vector<uint64_t> some;
@@ -174,16 +121,12 @@ struct RangeCompaction {
           some.push_back(files[next]);
         }
       }
-      LISSOM_RETURN_IF_ERROR(
-          Compact({.begin = everywhere ? std::nullopt : begin_,
-                   .end = everywhere ? std::nullopt : end_,
-                   .only =
-                       [some](const TableMetadata& table) {
-                         return BlobBytesIn(table.blob_files, some) > 0;
-                       },
-                   .emptied_blob_files = some,
-                   .keeps_values_apart =
-                       may_keep_apart && some.size() < files.size()}));
+      LISSOM_RETURN_IF_ERROR(Compact({.only =
+                                          [some](const TableMetadata& table) {
+                                            return BlobBytesIn(table.blob_files,
+                                                               some) > 0;
+                                          },
+                                      .emptied_blob_files = some}));
     }
     return absl::OkStatus();
   }

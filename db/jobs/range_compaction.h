@@ -2,8 +2,7 @@
 // range, and then removes the other copies of what was deleted there:
 //
 //   copies in                  any call                 a thorough call
-//   blob files with dead bytes those of only the range  all of the family
-//   the same, automatic ones   all of the family        all of the family
+//   blob files                 found by their remains   found by their remains
 //   shared dictionaries        found by their origins   all of the family
 //   starts of partial tables   yes                      yes
 //   bounds of range deletes    no                       yes
@@ -12,11 +11,6 @@
 //
 // Each step works on a set of files to which concurrent writes add nothing, so
 // the call ends however much is written.
-//
-// The values of automatic blob files return to their tables, if the disk has
-// space for all at once. A call with bounds
-// may have to rewrite most of the family for that. So that it happens only
-// once, flushes then stop separating values until a call without bounds.
 //
 // A call is thorough if it has no bounds, or rewrite_last_level.
 #ifndef LISSOM_DB_JOBS_RANGE_COMPACTION_H_

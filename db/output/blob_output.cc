@@ -10,6 +10,7 @@
 #include "util/coding.h"
 #include "util/memory/page_buffer.h"
 #include "util/status_macros.h"
+#include "util/threads/sync_point.h"
 
 namespace lissom {
 namespace {
@@ -25,11 +26,37 @@ bool ListsFile(std::span<const uint64_t> files, uint64_t number) {
 
 }  // namespace
 
-BlobOutput::BlobOutput(const BlobOutputOptions& options, NewWriter new_writer,
-                       Adopt adopt)
-    : options_(options),
+BlobOutput::BlobOutput(const KeyOrder& order, const BlobOutputOptions& options,
+                       NewWriter new_writer, Adopt adopt)
+    : order_(order),
+      options_(options),
       new_writer_(std::move(new_writer)),
       adopt_(std::move(adopt)) {}
+
+void BlobOutput::NoteInput(const InternalKeyView& key, std::string_view value) {
+  EndInput();
+  BlobReference reference;
+  if (options_.adopted != nullptr) {
+    reference.offset = options_.adopted->OffsetOf(key.sequence());
+  } else if (!IsApart(key.kind()) || !reference.Decode(value)) {
+    return;
+  }
+  input_.emplace(reference.file, reference.offset);
+  input_key_ = key.user_key;
+}
+
+void BlobOutput::EndInput() {
+  if (input_.has_value())
+    remains_[input_->first].Add(order_, input_key_, input_key_);
+  input_.reset();
+}
+
+RemainsByFile BlobOutput::TakeRemains() {
+  EndInput();
+  if (auto wal = remains_.extract(0); wal && adopted_number_ != 0)
+    remains_[adopted_number_] = std::move(wal.mapped());
+  return std::move(remains_);
+}
 
 absl::Status BlobOutput::Add(EntryKind kind, std::string_view value,
                              AddEntry add, SequenceNumber sequence) {
@@ -60,7 +87,9 @@ absl::Status BlobOutput::AddLogged(std::string_view value, uint64_t offset,
   if (uses_.empty()) {
     LISSOM_ASSIGN_OR_RETURN(const BlobFileInfo file, adopt_(reference));
     uses_.push_back({.file = file});
+    adopted_number_ = file.number;
   }
+  if (input_ == std::pair(uint64_t{0}, offset)) input_.reset();
   BlobUse& use = uses_.back();
   reference.file = use.file.number;
   use.bytes += size;
@@ -82,31 +111,28 @@ absl::Status BlobOutput::AddReference(std::string_view value, AddEntry add) {
   if (i == uses_.size() || uses_[i].file.number != reference.file ||
       !uses_[i].file.Holds(reference)) {
     LISSOM_ASSIGN_OR_RETURN(const BlobFile* const file, FileOf(reference));
-    // One place stays free for the table's own file.
-    if ((uses_.size() + 1 >= options_.max_files ||
-         ListsFile(options_.emptied, reference.file)) &&
+    if (ListsFile(options_.emptied, reference.file) &&
         !ListsFile(options_.damaged, reference.file)) {
       return Move(*file, reference, add);
     }
     uses_.insert(uses_.begin() + static_cast<ptrdiff_t>(i),
                  BlobUse{.file = file->info()});
   }
+  if (input_ == std::pair(reference.file, reference.offset)) input_.reset();
   uses_[i].bytes += reference.record_bytes();
   table_bytes_ += reference.record_bytes();
   return add(EntryKind::kBlobReference, value);
 }
 
-// Tables would be read in large pieces. So that automatic files need no more
+// Tables would be read in large pieces. So that blob files need no more
 // requests to the disk, the kernel reads the neighbours of each value, too.
 // This or a later table will probably need them.
 void BlobOutput::ReadAround(const BlobFile& file,
                             const BlobReference& reference) {
   constexpr uint64_t kChunkBytes = uint64_t{256} << 10;
   const uint64_t chunk = reference.offset / kChunkBytes;
-  if (file.info().is_automatic() &&
-      requested_.insert(reference.file << 24 ^ chunk).second) {
+  if (requested_.insert(reference.file << 24 ^ chunk).second)
     file.Prefetch(chunk * kChunkBytes, kChunkBytes, kReadsOfBlobs);
-  }
 }
 
 absl::Status BlobOutput::Move(const BlobFile& file,
@@ -121,8 +147,10 @@ absl::Status BlobOutput::Move(const BlobFile& file,
                                           .io = kReadsOfBlobs.io},
                                          reference, &record));
   bytes_read_ += reference.record_bytes();
-  if (IsLarge(reference.size) ||
-      (options_.is_automatic && file.info().is_automatic())) {
+  const bool stays_automatic =
+      options_.is_automatic && file.info().is_automatic();
+  if (stays_automatic) LISSOM_SYNC_POINT("BlobOutput:MergesValue");
+  if (stays_automatic || IsLarge(reference.size)) {
     LISSOM_RETURN_IF_ERROR(OpenWriter());
     return AddWritten(writer_->AddStored(stored, reference.size),
                       reference.expiry, add);

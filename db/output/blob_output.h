@@ -11,9 +11,11 @@
 //                     current table if it is large, and otherwise into the
 //                     table.
 //
-// A value moves if the caller wants to empty its file, or if the table would
-// refer to too many files. Without that limit every table of a large tree would
-// list the files of all flushes.
+// A value moves if the caller wants to empty its file. So the new file has the
+// values of its table without gaps, in the order of their keys.
+//
+// It also finds the remains (db/data_files/blob_remains.h) that the job leaves:
+// every input in a blob file, or in the adopted WAL, that it does not refer to.
 //
 // Errors: those of the files. After an error it must be destroyed.
 // Threads: thread-compatible.
@@ -24,10 +26,12 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -42,14 +46,6 @@
 
 namespace lissom {
 
-// For BlobOutputOptions::max_files. The values of automatic files are often in
-// the order of their arrival, and so are slow to move. Flushes stop separating
-// before the longer lists take too much memory.
-inline size_t MaxBlobFilesOfTable(const BlobSet& files) {
-  return files.automatic_files() > 0 && files.separation().separates() ? 1024
-                                                                       : 128;
-}
-
 // What it points to must outlive the output. Lists of files ascend.
 struct BlobOutputOptions {
   size_t min_size = 0;  // Of a large value. 0: no blob file is written.
@@ -63,8 +59,6 @@ struct BlobOutputOptions {
   const BlobSet* files = nullptr;  // Has those that the references name.
   std::span<const uint64_t> emptied = {};  // Their values move.
   std::span<const uint64_t> damaged = {};  // Their values are never read.
-  size_t max_files =
-      SIZE_MAX;  // That a table refers to, unless they are damaged.
 };
 
 class BlobOutput {
@@ -77,8 +71,18 @@ class BlobOutput {
   using AddEntry =
       absl::FunctionRef<absl::Status(EntryKind kind, std::string_view value)>;
 
-  BlobOutput(const BlobOutputOptions& options, NewWriter new_writer,
-             Adopt adopt = nullptr);
+  // `order` must outlive the output.
+  BlobOutput(const KeyOrder& order, const BlobOutputOptions& options,
+             NewWriter new_writer, Adopt adopt = nullptr);
+
+  // If this is true, call NoteInput for each entry before it is added or
+  // dropped, and TakeRemains at the end.
+  bool finds_remains() const {
+    return options_.adopted != nullptr ||
+           (options_.files != nullptr && !options_.files->empty());
+  }
+  void NoteInput(const InternalKeyView& key, std::string_view value);
+  RemainsByFile TakeRemains();  // They have no times.
 
   // Calls `add` with what the table gets for an entry of any kind.
   // `sequence` is the one with which it was logged.
@@ -94,18 +98,15 @@ class BlobOutput {
   // to be damaged, and the caller must keep the reference.
   absl::StatusOr<Ref<const BlobValue>> Load(const BlobReference& reference);
 
-  // The BlobWeight of the records that the current table refers to.
-  uint64_t table_weight() const {
-    return writer_ != nullptr ? BlobWeight(writer_->info(), table_bytes_)
-           : uses_.empty()    ? 0
-                              : BlobWeight(uses_.back().file, table_bytes_);
-  }
+  // The size of the records that the current table refers to.
+  uint64_t table_bytes() const { return table_bytes_; }
   uint64_t bytes_read() const { return bytes_read_; }
 
  private:
   bool IsLarge(size_t size) const {
     return options_.min_size != 0 && size >= options_.min_size;
   }
+  void EndInput();
   absl::StatusOr<const BlobFile*> FileOf(const BlobReference& reference) const;
   absl::Status AddReference(std::string_view value, AddEntry add);
   absl::Status AddLogged(std::string_view value, uint64_t offset, AddEntry add);
@@ -116,6 +117,7 @@ class BlobOutput {
   absl::Status AddWritten(absl::StatusOr<BlobReference> written,
                           ExpiryTime expiry, AddEntry add);
 
+  const KeyOrder& order_;
   const BlobOutputOptions options_;
   const NewWriter new_writer_;
   const Adopt adopt_;
@@ -127,6 +129,12 @@ class BlobOutput {
   // Hashes of the chunks that ReadAround has requested for the current table.
   std::unordered_set<uint64_t> requested_;
   std::string encoded_;  // Scratch: a reference.
+  // The file and the offset of the last input, until the table refers to it.
+  // The adopted WAL has no number at first, so it is file 0 here.
+  std::optional<std::pair<uint64_t, uint64_t>> input_;
+  std::string input_key_;
+  RemainsByFile remains_;
+  uint64_t adopted_number_ = 0;
 };
 
 }  // namespace lissom

@@ -156,6 +156,7 @@ struct FlushedParts {
   std::vector<std::unique_ptr<TableOutput>> outputs;  // They own the files.
   std::vector<TableMetadata> tables;
   OutputCounts counts;
+  RemainsByFile remains;
 
   // After an error the last table is removed first. A repair would take it as
   // proof that the changes of those before it are in tables, too.
@@ -169,6 +170,7 @@ struct FlushedParts {
     LISSOM_ASSIGN_OR_RETURN(OutputResult written,
                             MergePart(part, filter, *outputs.back()));
     counts.Add(written.counts);
+    remains.merge(written.remains);
     std::ranges::move(written.tables, std::back_inserter(tables));
     return absl::OkStatus();
   }
@@ -241,9 +243,11 @@ bool MayDivide(const FlushInput& input) {
 }
 
 // `saves_space`: it writes no file that it can do without.
+// `adoption_has_failed` is as in OutputOptions.
 absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
                                       const FlushInput& input, ValuePlace place,
-                                      bool saves_space) {
+                                      bool saves_space,
+                                      bool* adoption_has_failed = nullptr) {
   uint64_t entries = 0;
   SequenceNumber newest = 0;
   bool is_empty = true;
@@ -256,6 +260,7 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
   if (is_empty) return result;
   const std::vector<SequenceSlice> slices = SlicesOf(input);
   OutputOptions options = OptionsOfFlush(input, place);
+  options.adoption_has_failed = adoption_has_failed;
   options.packing = PackingOfFlush(deps, input.options, input.version.get());
   if (options.packing.has_value())
     ShowMemtables(input.memtables, *options.packing);
@@ -277,6 +282,11 @@ absl::StatusOr<FlushResult> FlushOnce(const OutputDeps& deps,
     LISSOM_RETURN_IF_ERROR(
         deps.source.file_system->SyncDirectory(deps.source.directory));
   }
+  // Each output sees only its own part of the WAL.
+  if (parts.outputs.size() == 1)
+    result.edit.blob_remains = std::move(parts.remains);
+  for (auto& [file, remains] : result.edit.blob_remains)
+    remains.time = parts.tables.front().creation_time;
   for (TableMetadata& table : parts.tables)
     result.edit.added.push_back({.level = 0, .table = std::move(table)});
   // Nothing may throw from here on, because only the result knows the files.
@@ -290,21 +300,17 @@ absl::StatusOr<FlushResult> RunFlush(const OutputDeps& deps,
                                      const FlushInput& input) {
   const ValuePlace place = PlaceOfLargeValues(deps, input);
   if (place == ValuePlace::kWal) LISSOM_RETURN_IF_ERROR(input.close_wal());
-  absl::StatusOr<FlushResult> result =
-      FlushOnce(deps, input, place, /*saves_space=*/false);
-  if (place == ValuePlace::kWal && absl::IsUnimplemented(result.status())) {
+  bool adoption_has_failed = false;
+  absl::StatusOr<FlushResult> result = FlushOnce(
+      deps, input, place, /*saves_space=*/false, &adoption_has_failed);
+  if (adoption_has_failed)
     result = FlushOnce(deps, input, ValuePlace::kAutomaticFile, false);
-  }
   // The disk reserve is only as large as one table needs. Values take more
   // space in a blob file, for their records and references.
   if (KindOf(result.status()) == ErrorKind::kNoSpace &&
       (place != ValuePlace::kTable || MayDivide(input))) {
     return FlushOnce(deps, input, ValuePlace::kTable, /*saves_space=*/true);
   }
-  if (result.ok() &&
-      (place == ValuePlace::kWal || place == ValuePlace::kAutomaticFile))
-    deps.source.separation->NoteSeparated(
-        input.memtables.front()->memory_bytes());
   return result;
 }
 

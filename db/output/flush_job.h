@@ -71,7 +71,8 @@ struct FlushInput {
 };
 
 struct FlushResult {
-  VersionEdit edit;  // Only added tables. None: the memtables were empty.
+  // Only added tables and blob_remains. No table: the memtables were empty.
+  VersionEdit edit;
   OutputCounts counts;
 };
 

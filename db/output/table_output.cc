@@ -56,7 +56,7 @@ TableOutput::TableOutput(const OutputDeps& deps, OutputOptions options)
       large_bytes_(options_.blobs.min_size == 0 ? SIZE_MAX
                                                 : options_.blobs.min_size),
       blobs_(
-          options_.blobs, [this] { return StartBlobFile(); },
+          deps.source.order, options_.blobs, [this] { return StartBlobFile(); },
           [this](const BlobReference& first) { return AdoptWal(first); }) {
   if (options_.smallest_limit.has_value()) {
     cutter_.PassSamples(options_.smallest_limit->user_key);
@@ -146,7 +146,7 @@ absl::Status TableOutput::AddCompressed(InternalKeyView key,
 [[gnu::noinline]] absl::Status TableOutput::AddUnusual(
     const InternalKeyView& key, std::string_view value,
     SequenceNumber logged_sequence) {
-  const uint64_t weight = blobs_.table_weight();
+  const uint64_t weight = blobs_.table_bytes();
   return blobs_.Add(
       key.kind(), value,
       [&](EntryKind kind, std::string_view stored) {
@@ -155,7 +155,7 @@ absl::Status TableOutput::AddCompressed(InternalKeyView key,
         NoteExpiry(entry, stored);
         bytes_until_measured_ -= static_cast<int64_t>(
             key.user_key.size() + stored.size() + sizeof key.trailer +
-            Excess(blobs_.table_weight(), weight));
+            Excess(blobs_.table_bytes(), weight));
         return builder_->Add(entry, stored);
       },
       logged_sequence);
@@ -234,14 +234,14 @@ bool TableOutput::IsFullBefore(std::string_view user_key) {
 uint64_t TableOutput::weight() const {
   uint64_t weight = builder_ == nullptr
                         ? 0
-                        : builder_->EstimatedFileSize() + blobs_.table_weight();
+                        : builder_->EstimatedFileSize() + blobs_.table_bytes();
   for (const TableMetadata& table : tables_) weight += table.weight();
   return weight;
 }
 
 bool TableOutput::IsLargeEnough(bool at_boundary) {
   constexpr int64_t kStride = 32 << 10;
-  const uint64_t size = builder_->EstimatedFileSize() + blobs_.table_weight();
+  const uint64_t size = builder_->EstimatedFileSize() + blobs_.table_bytes();
   bytes_until_measured_ =
       size + 8 * kStride < options_.target_bytes ? kStride : 0;
   return size >= options_.target_bytes ||
@@ -311,11 +311,15 @@ TableOutput::StartBlobFile() {
     PageBuffer value;
     return ReadBlobRecord(source, first_reference, &value).status();
   };
-  const absl::Status status = link_and_read();
-  if (status.ok()) return info;
+  absl::Status status = link_and_read();
+  if (status.ok()) {
+    LISSOM_SYNC_POINT("TableOutput:AdoptsWal");
+    return info;
+  }
   if (!absl::IsResourceExhausted(status))
-    deps_.source.separation->NoteFailedAdoption();
-  return absl::UnimplementedError(status.message());
+    deps_.source.failed_adoptions->fetch_add(1, std::memory_order_relaxed);
+  *options_.adoption_has_failed = true;
+  return status;
 }
 
 [[gnu::cold]] absl::Status TableOutput::StartTable() {
@@ -412,8 +416,7 @@ uint64_t TableOutput::CreationTime() const {
   if (options_.creation_time != 0 || deps_.now == nullptr) {
     return options_.creation_time;
   }
-  return static_cast<uint64_t>(
-      std::max<int64_t>(absl::ToUnixSeconds(deps_.now()), 0));
+  return SecondsOf(deps_.now());
 }
 
 [[gnu::cold]] absl::StatusOr<std::vector<TableMetadata>>
@@ -560,6 +563,7 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
   OperandWriter operands(input, output, counts);
   const bool has_rules = input.rules.any();
   const bool filters_operands = input.rules.operand_filter != nullptr;
+  const bool finds_remains = output.blobs().finds_remains();
   const absl::Duration start = output.CpuTime();
   bool key_has_output = false;
   uint64_t newer_trailer = 0;  // Of the previous version of the key.
@@ -601,6 +605,14 @@ absl::Status FeedPart(const PartInput& input, EntryFilter& filter,
     newer_trailer = key.trailer;
     ++counts.entries_in;
     CountEntry(input, entry);
+    if (finds_remains) [[unlikely]] {
+      output.blobs().NoteInput(key, value);
+      // Only a range delete can shadow the newest version of a key.
+      if (key.kind() == EntryKind::kDelete ||
+          (verdict == EntryFilter::Verdict::kShadowed && filter.at_new_key())) {
+        result.deleted.Add(output.order(), key.user_key, key.user_key);
+      }
+    }
     if (filters_operands) [[unlikely]] {
       // The filter may have removed all newer operands.
       if (verdict == EntryFilter::Verdict::kFold && !operands.pending())
@@ -682,6 +694,7 @@ absl::Status FinishPart(TableOutput& output, OutputResult& result) {
                        counts.obsolete_tombstones - counts.folded;
   LISSOM_ASSIGN_OR_RETURN(
       result.tables, output.FinishTables(counts.entries_out, result.early_end));
+  result.remains = output.blobs().TakeRemains();
   counts.blob_bytes_read = output.blobs().bytes_read();
   for (const TableMetadata& table : result.tables) {
     counts.bytes_written += table.size;

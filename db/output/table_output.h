@@ -4,7 +4,7 @@
 //
 // A table ends only between two user keys, so the versions of a key are never
 // in two tables of a level. It ends
-// - at the target size, towards which values in blob files count (BlobWeight);
+// - at the target size, towards which values in blob files count;
 // - where a table of the level below the output (a *grandparent*) ends, if the
 //   new table has at least half its target size (`boundary_divisor`). Then
 //   later compactions overlap fewer tables;
@@ -123,6 +123,8 @@ struct OutputOptions {
   std::vector<ReplacedTable> replaces = {};
   std::function<StepNotes(const EndLimit&)> step_notes = nullptr;
   BlobOutputOptions blobs = {};
+  // Set to true if the output fails because it cannot adopt the WAL of `blobs`.
+  bool* adoption_has_failed = nullptr;
   SequenceNumber common_sequence = 0;  // See raised_sequences.h. 0: none.
   bool is_bottommost = false;          // As in TableProperties.
   SequenceNumber second_half = 0;      // The same.
@@ -167,6 +169,10 @@ struct OutputResult {
   OutputCounts counts;
   // If the merge has ended early: the first user key that it has not merged.
   std::optional<std::string> early_end = std::nullopt;
+  // With BlobOutput::finds_remains: what the merge has left in blob files, and
+  // the keys for which it has seen a delete or a range delete.
+  RemainsByFile remains = {};
+  BlobRemains deleted = {};
 };
 
 class TableOutput {
@@ -180,7 +186,6 @@ class TableOutput {
   // Appends an entry. `may_cut`: a new table may begin here, because no entry
   // of the same user key came before. The value may go into a blob file
   // (blob_output.h). After an error the output must be destroyed.
-  // kUnimplemented: the WAL cannot be adopted.
   absl::Status Add(const InternalKeyView& key, std::string_view value,
                    bool may_cut);
   // The same for the current entry of `input`, whose value is still compressed.

@@ -92,28 +92,17 @@ bool IsCheapToRead(const LargeValues& values, const Version& version) {
   return values.bytes >= values.count * kLargeRead || adopted < memory / 2;
 }
 
-// With random keys each table lists many files. These lists then make up most
-// of the metadata of the database's tables, which cannot be evicted.
-bool ListsTakeTooMuch(const TableSource& source) {
-  constexpr size_t kAlwaysAllowed = size_t{4} << 20;
-  return source.open_tables->metadata_bytes() >
-         std::max(source.cache->capacity() / 4, kAlwaysAllowed);
-}
-
 }  // namespace
-
-bool Separates(const ColumnFamilyOptions& options, const TableSource& source) {
-  return options.min_blob_size == Options::kAutoBlobSize &&
-         !NeedsValuesInTables(options) && source.separation->separates();
-}
 
 ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
   if (input.options.min_blob_size != Options::kAutoBlobSize) {
     return input.options.min_blob_size == 0 ? ValuePlace::kTable
                                             : ValuePlace::kRequestedFile;
   }
-  if (!input.may_separate || !Separates(input.options, deps.source))
+  if (!input.may_separate || !Separates(input.options))
     return ValuePlace::kTable;
+  if (blob_limits_are_small)
+    return input.wal != nullptr ? ValuePlace::kWal : ValuePlace::kAutomaticFile;
   const Memtable& memtable = *input.memtables.front();
   const uint64_t bytes = memtable.memory_bytes();
   if (bytes < std::max(kMinSeparatedBytes,
@@ -126,13 +115,11 @@ ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
       Compresses(values.sample, input.options)) {
     return ValuePlace::kTable;
   }
-  if (ListsTakeTooMuch(deps.source)) {
-    deps.source.separation->Stop();
-    return ValuePlace::kTable;
-  }
+  // After three failures, the file system probably cannot adopt any WAL.
+  const bool has_links =
+      deps.source.failed_adoptions->load(std::memory_order_relaxed) < 3;
   // All other bytes of the WAL are garbage from the start.
-  const bool adopts = input.wal != nullptr && !deps.direct_io &&
-                      deps.source.separation->adopts() &&
+  const bool adopts = input.wal != nullptr && !deps.direct_io && has_links &&
                       input.wal->log.size <= LoggedValues::kMaxLogBytes &&
                       values.logged_bytes >= input.wal->log.size / 10 * 9 &&
                       IsCheapToRead(values, *input.version);

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 
+#include "db/data_files/blob_depth.h"
 #include "db/output/flush_job.h"
 
 namespace lissom {
@@ -21,14 +22,13 @@ enum class ValuePlace : uint8_t {
 
 ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input);
 
-// Does the family need its values in tables, unless the user says otherwise? A
-// filter reads every value, and `ttl` limits how long any remains may stay.
-inline bool NeedsValuesInTables(const ColumnFamilyOptions& options) {
-  return options.compaction_filter_factory != nullptr ||
-         options.ttl > absl::ZeroDuration();
+// May a job write automatic blob files? A compaction filter reads every value,
+// so they would only make its compactions slower.
+inline bool Separates(const ColumnFamilyOptions& options) {
+  return options.min_blob_size == Options::kAutoBlobSize &&
+         (options.compaction_filter_factory == nullptr ||
+          blob_limits_are_small);
 }
-// May a job of this family write automatic blob files?
-bool Separates(const ColumnFamilyOptions& options, const TableSource& source);
 
 }  // namespace lissom
 

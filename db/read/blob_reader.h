@@ -74,6 +74,7 @@ class ShownBlob {
   ExpiryTime expiry() const {
     return reference_.expiry == 0 ? kNeverExpires : reference_.expiry;
   }
+  uint64_t file() const { return reference_.file; }
   bool is_loaded() const { return static_cast<bool>(value_); }
   // If `scan` is not null, the values that come next in it are requested, from
   // the second value on that is not in the cache. Requires: `forward` is the

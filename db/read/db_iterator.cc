@@ -696,7 +696,7 @@ class DbIterator final : public BindingIterator {
         blob_.Load({*point_.view, table_options_, core_->metrics},
                    allows_unprepared_ ? nullptr : &inner_, !reverse_);
     if (is_sample) {
-      ChargeBlobStep(*core_, point_.view->version(),
+      ChargeBlobStep(*core_, point_.view->version(), key_, blob_.file(),
                      core_->clock->Monotonic() - start);
     }
     return Check(std::move(status));

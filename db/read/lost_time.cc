@@ -4,6 +4,7 @@
 #include <atomic>
 
 #include "absl/container/inlined_vector.h"
+#include "db/data_files/blob_depth.h"
 #include "table/block/bloom_filter.h"
 #include "util/hash.h"
 
@@ -170,6 +171,7 @@ bool IsBlobStepSample(const BlobReference& reference) {
 }
 
 void ChargeBlobStep(IteratorCore& core, const Version& version,
+                    std::string_view key, uint64_t file,
                     absl::Duration read_time) {
   // A longer read has waited for the disk. The limit is for a thread that was
   // only interrupted.
@@ -177,12 +179,25 @@ void ChargeBlobStep(IteratorCore& core, const Version& version,
       read_time < absl::Microseconds(20)
           ? 0
           : std::min(read_time, absl::Microseconds(200)) / kTimeUnit);
-  const BlobSet& blobs = version.blobs();
-  if (blobs.automatic_files() > 0 &&
-      blobs.separation().AddLostTime(
-          kBlobStepsPerSample * (kBlobStepTime + waited),
-          blobs.automatic_bytes())) {
-    core.NoteSlowReads();
+  // Returns true if the table has the reference.
+  const auto charge = [&](const TableFile* table) {
+    const BlobUse* const use =
+        table == nullptr ? nullptr
+                         : FindBlobUse(table->meta().blob_files, file);
+    if (use != nullptr && IsScattered(table->meta(), *use) &&
+        Charge(version, *table,
+               kBlobStepsPerSample * (kBlobStepTime + waited))) {
+      core.NoteSlowReads();
+    }
+    return use != nullptr;
+  };
+  const Version::Target target = version.TargetOf(key);
+  for (size_t i = 0; i < version.level(0).size(); ++i) {
+    if (version.Covers(0, i, target) && charge(version.level(0)[i].get()))
+      return;
+  }
+  for (int n = 1; n < Version::kLevels; ++n) {
+    if (charge(version.TableFor(n, target))) return;
   }
 }
 

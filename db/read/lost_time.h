@@ -51,11 +51,13 @@ void ChargeTombstones(IteratorCore& core, const View& view,
                       const InternalKeyView& key, uint64_t skipped_in_move);
 
 // A scan has read a small value from a blob file, which takes longer than a
-// step in a table. The time counts for the whole family
-// (db/data_files/separation.h). The place of a value decides if it is a sample.
-// Only this estimate uses a clock, because no count shows a wait for the disk.
+// step in a table. The time counts for the table that has the reference, if a
+// merge of its values would save it. The place of a value decides if it is a
+// sample. Only this estimate uses a clock, because no count shows a wait for
+// the disk.
 bool IsBlobStepSample(const BlobReference& reference);
 void ChargeBlobStep(IteratorCore& core, const Version& version,
+                    std::string_view key, uint64_t file,
                     absl::Duration read_time);
 
 }  // namespace lissom

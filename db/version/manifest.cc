@@ -80,6 +80,13 @@ absl::Status ManifestNumbers::Apply(const VersionEdit& edit) {
     uint64_t& known = blob_deletions_.try_emplace(file, time).first->second;
     known = std::min(known, time);
   }
+  for (const auto& [file, more] : edit.blob_remains) {
+    BlobRemains& known = blob_remains_[file];
+    known.time = std::min(known.time, more.time);
+    known.is_anywhere |= more.is_anywhere;
+    known.ranges.insert(known.ranges.end(), more.ranges.begin(),
+                        more.ranges.end());
+  }
   LISSOM_RETURN_IF_ERROR(ApplyIdentity(edit));
   LISSOM_RETURN_IF_ERROR(ApplyCounters(edit));
   LISSOM_RETURN_IF_ERROR(ApplyLogs(edit));
@@ -339,6 +346,13 @@ VersionEdit SnapshotOf(const ManifestState& state) {
   edit.flushed_families = state.flushed_families;
   edit.added = state.tables;
   edit.blob_deletions = state.blob_deletions;
+  // The keys of other files, such as those of another family, must not spread.
+  for (const VersionEdit::NewTable& added : state.tables) {
+    for (const BlobUse& use : added.table.blob_files) {
+      const auto found = state.blob_remains.find(use.file.number);
+      if (found != state.blob_remains.end()) edit.blob_remains.insert(*found);
+    }
+  }
   // A checkpoint may end before a jump, and uses the later sequences again.
   ExpiredTimes times = {.oldest = state.expired_time};
   for (const ExpiryJump& jump : state.expiry_jumps) {
@@ -562,6 +576,7 @@ absl::Status FoldEdit(const VersionEdit& edit, ManifestNumbers& numbers,
 ManifestState FoldedState(const ManifestNumbers& numbers,
                           const TablesByNumber& tables) {
   ManifestState state = numbers.ToState();
+  state.blob_remains = numbers.blob_remains();
   state.tables.reserve(tables.size());
   for (const auto& [number, added] : tables) {
     if (!numbers.WasDropped(added.table.family)) state.tables.push_back(added);

@@ -55,6 +55,7 @@ struct ManifestState : ManifestBasics {
   std::vector<VersionEdit::FlushedFamily> flushed_families;
   std::vector<VersionEdit::NewTable> tables;
   BlobDeletions blob_deletions = {};  // It may name files that are gone.
+  RemainsByFile blob_remains = {};    // Complete for each file that it names.
   // Only ReadManifest sets these: the id of the manifest, where its last valid
   // edit ends (PinState sets that, too), and how many edits it has.
   FileId manifest_id = {};
@@ -121,8 +122,10 @@ class ManifestNumbers {
     return common_.has_comparator && common_.has_database_id;
   }
 
-  // Returns the state without the tables and the manifest's own number.
+  // Returns the state without the tables and the manifest's own number. It has
+  // no blob_remains either, because they are complete only after all edits.
   ManifestState ToState() const;
+  const RemainsByFile& blob_remains() const { return blob_remains_; }
 
  private:
   absl::Status ApplyIdentity(const VersionEdit& edit);
@@ -152,6 +155,7 @@ class ManifestNumbers {
   // By family. Says nothing of a family once flushed_sequence has reached it.
   std::map<uint32_t, SequenceNumber> flushed_families_;
   BlobDeletions blob_deletions_;  // Adopt leaves these to the Versions.
+  RemainsByFile blob_remains_;    // And these. Their ranges are in no order.
 };
 
 // Returns the edit that changes an empty database into `state`.

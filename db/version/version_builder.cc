@@ -140,7 +140,8 @@ absl::Status VersionBuilder::ApplyToBlobs(const RemovedTables& removed,
   }
   if (blobs_.empty() && begun.empty()) return absl::OkStatus();
   LISSOM_ASSIGN_OR_RETURN(
-      blobs_, blobs_.With(source_, ended, begun, changes.blob_deletions));
+      blobs_, blobs_.With(source_, ended, begun, changes.blob_deletions,
+                          changes.blob_remains));
   return absl::OkStatus();
 }
 
@@ -183,6 +184,8 @@ ManifestState StateOf(const ManifestNumbers& numbers,
     for (const BlobSet::Entry& file : tree->blobs().files()) {
       if (file.deletion_time != kNoDeletion)
         state.blob_deletions[file.number] = file.deletion_time;
+      if (file.remains != nullptr)
+        state.blob_remains[file.number] = *file.remains;
     }
     for (int n = 0; n < Version::kLevels; ++n) {
       for (const auto& table : tree->level(n)) {

@@ -43,6 +43,7 @@ struct TableChanges {
   // follower sees that, if it has read an edit that never became durable.
   bool may_undo_steps = false;
   const BlobDeletions* blob_deletions = nullptr;  // Of all families, or null.
+  const RemainsByFile* blob_remains = nullptr;    // Of all families, or null.
 };
 using FamilyChanges = std::map<uint32_t, TableChanges>;
 

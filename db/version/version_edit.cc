@@ -44,6 +44,7 @@ constexpr uint8_t kExpiredTime = Must(19);
 constexpr uint8_t kExpiryJump = Must(20);
 constexpr uint8_t kFirstEmptyLog = May(21);
 constexpr uint8_t kBlobDeletion = May(24);
+constexpr uint8_t kBlobRemains = Must(25);
 
 // The fields of a table. A reader may skip those that only guide compactions,
 // but not those that change what the table contains.
@@ -262,6 +263,20 @@ bool ReadCover(std::string_view bytes, Cover* to) {
   return to->oldest <= to->newest && to->newest <= kMaxSequence;
 }
 
+bool ReadBlobRemains(std::string_view bytes, RemainsByFile* to) {
+  Decoder in(bytes);
+  uint64_t file = 0;
+  BlobRemains remains;
+  if (!fields::ReadAll(in, &file, &remains.time, &remains.is_anywhere))
+    return false;
+  for (std::string_view first, last; !in.empty();) {
+    if (!in.ReadLengthPrefixed(&first) || !in.ReadLengthPrefixed(&last))
+      return false;
+    remains.ranges.emplace_back(first, last);
+  }
+  return to->emplace(file, std::move(remains)).second;
+}
+
 bool ReadBlobFiles(std::string_view bytes, TableMetadata* to) {
   if (!DecodeBlobUses(bytes, &to->blob_files)) return false;
   to->blob_bytes = BlobBytesOf(to->blob_files);
@@ -431,6 +446,8 @@ std::optional<bool> ReadEditField(uint8_t tag, std::string_view value,
       return fields::Decode(value, &entry.first, &entry.second) &&
              to->blob_deletions.insert(entry).second;
     }
+    case kBlobRemains:
+      return ReadBlobRemains(value, &to->blob_remains);
     case kExpiryJump:
       return ReadExpiryJump(value, &to->expiry_jumps.emplace_back());
     case kLogCreated:
@@ -521,7 +538,15 @@ std::string VersionEdit::Encode() const {
   }
   for (const auto& [file, time] : blob_deletions)
     AppendField(&out, kBlobDeletion, file, time);
-  std::string value;  // All tables share its memory.
+  std::string value;  // All remains and tables share its memory.
+  for (const auto& [file, remains] : blob_remains) {
+    value.clear();
+    fields::AppendAll(&value, file, remains.time,
+                      uint64_t{remains.is_anywhere});
+    for (const auto& [first, last] : remains.ranges)
+      fields::AppendAll(&value, first.size(), first, last.size(), last);
+    AppendBytes(&out, kBlobRemains, value);
+  }
   for (const NewTable& table : added) {
     value.clear();
     AppendVarint64(&value, static_cast<uint64_t>(table.level));

@@ -115,6 +115,7 @@ struct VersionEdit {
   std::vector<RemovedTable> removed;
   std::vector<NewTable> added;
   BlobDeletions blob_deletions;  // The earliest time of all edits counts.
+  RemainsByFile blob_remains;    // Those of all edits add up.
   // The latest time by which something was taken for expired. The largest
   // time of all edits counts. 0: this edit says nothing of it.
   ExpiryTime expired_time = 0;

@@ -64,8 +64,10 @@ absl::StatusOr<Step> Take(const FamilySources& sources, ManifestNumbers numbers,
   for (const VersionEdit::Family& family : step.edit.families) {
     if (!step.trees.contains(family.id)) changes.try_emplace(family.id);
   }
-  for (auto& [family, its] : changes)
+  for (auto& [family, its] : changes) {
     its.blob_deletions = &step.edit.blob_deletions;
+    its.blob_remains = &step.edit.blob_remains;
+  }
   LISSOM_RETURN_IF_ERROR(step.numbers.Apply(step.edit));
   for (const uint32_t family : step.edit.dropped_families) {
     step.trees.erase(family);
@@ -525,12 +527,12 @@ void VersionSet::Rep::Show(Step step) {
     if (next == step.trees.end() || next->second != tree) {
       replaced.push_back(tree);
     }
-    // Compactions that drop no entry keep all keys. Those that drop a range
-    // delete may keep all entries.
-    has_removed_keys |=
-        next == step.trees.end() ||
-        EntriesOf(*next->second) < EntriesOf(*tree) ||
-        (tree->has_range_deletes() && !step.edit.removed.empty());
+    // Range deletes and the remains of blob files have keys, like entries.
+    const bool has_more_keys = tree->has_range_deletes() ||
+                               tree->blobs().oldest_remains() != kNoDeletion;
+    has_removed_keys |= next == step.trees.end() ||
+                        EntriesOf(*next->second) < EntriesOf(*tree) ||
+                        (has_more_keys && !step.edit.removed.empty());
     trees.erase(family);
   }
   for (const auto& [family, tree] : step.trees) {

@@ -39,7 +39,7 @@ class VersionSet {
     uint64_t random_seed = 0;  // For file ids.
     // When the manifest is larger than this, and more than twice as large as a
     // new one would be, a new manifest is written.
-    uint64_t manifest_roll_bytes = uint64_t{4} << 20;
+    uint64_t manifest_roll_bytes = uint64_t{1} << 20;
     bool reserves_sequences = false;  // Off: ReserveSequences does nothing.
   };
 

@@ -1,8 +1,10 @@
 # Tests of whole databases, through the public API.
 lissom_test(adaptive_compaction_test DEPS lissom::db TIMEOUT 900)
 lissom_test(allocation_test DEPS lissom::db ALONE THREADS)
+lissom_test(automatic_blob_adoption_test DEPS lissom::db COMPUTES)
 lissom_test(automatic_blob_compaction_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_crash_test DEPS lissom::db TIMEOUT 900 COMPUTES)
+lissom_test(automatic_blob_erasure_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_fault_test DEPS lissom::db TIMEOUT 900 COMPUTES)
 lissom_test(automatic_blob_repair_test DEPS lissom::db lissom::filename)
 lissom_test(automatic_blob_scan_test DEPS lissom::db COMPUTES)

@@ -556,7 +556,8 @@ class ManyPostponingFamilies : public testing::Test {
           db_->IngestExternalFiles({.move_files = true}, std::span(&file, 1)));
     }
     FlushTables(4);
-    ASSERT_EQ(Level0(), 0u) << "the first compactions rewrite nothing";
+    ASSERT_OK(db_->WaitForIdle());
+    ASSERT_EQ(Level0(), 0u);
   }
 
   // All these tables overlap, and each adds one key.

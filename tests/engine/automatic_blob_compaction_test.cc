@@ -1,6 +1,5 @@
-// What compactions do with automatic blob files: during a load, in garbage
-// collection, after scans, and in CompactRange.
-#include <algorithm>
+// What compactions do with automatic blob files: they merge them, and collect
+// their garbage.
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -16,21 +15,69 @@
 namespace lissom::automatic_blob::compaction_test {
 namespace {
 
-TEST_F(AutomaticBlobTest, ALoadWritesEachValueOnceHoweverManyFilesItHas) {
-  for (const int files : {8, 80}) {
-    EXPECT_LT(WriteAmplificationOfLoad(files), 1.1) << files;
-    EXPECT_EQ(AutomaticFiles(), static_cast<uint64_t>(files));
+TEST_F(AutomaticBlobTest, ALoadOf32FlushesWritesEachValueOnce) {
+  EXPECT_LT(WriteAmplificationOfLoad(32), 1.1);
+  EXPECT_EQ(AutomaticFiles(), 32u);
+}
+
+TEST_F(AutomaticBlobTest, ALargerLoadMovesEachValueAboutOnce) {
+  for (const bool has_many_tables : {false, true}) {
+    if (has_many_tables) {
+      options_.target_file_size_base = 2 * kMiB;
+      options_.max_bytes_for_level_base = 8 * kMiB;
+    }
+    const int files = static_cast<int>(Scaled(120, 120));
+    EXPECT_LT(WriteAmplificationOfLoad(files), files > 400 ? 4.0 : 2.3);
+    EXPECT_GT(db_->GetMetrics().blob_bytes_written, 0u);
+    EXPECT_LE(Depth(), 64u);
+    EXPECT_TRUE(ContentOf(*db_) == model_);
   }
 }
 
-TEST_F(AutomaticBlobTest, ALoadWithMoreThan1024FilesMovesFewValues) {
-  if (Scaled(100) <= 100) GTEST_SKIP() << "it needs 700 MB of memory";
-  EXPECT_LT(WriteAmplificationOfLoad(1100), 2.0);
-  EXPECT_TRUE(ContentOf(*db_) == model_);
+TEST_F(AutomaticBlobTest, SmallFilesOfRisingKeysAreMergedWithTheirTables) {
+  options_.disable_auto_compactions = false;
+  Create();
+  for (int file = 0; file < 40; ++file) {
+    Put(file * 70, 70);
+    Settle();
+  }
+  EXPECT_LE(AutomaticFiles(), 12u);
+  ExpectIntact();
+}
+
+// The tables of release 0.8.0 have up to 1,024 files.
+TEST_F(AutomaticBlobTest, DeepTablesAreMergedOnlyIfTheDiskHasAmpleSpace) {
+  const uint64_t bytes = LoadInterleaved(40);
+  disk_->set_capacity(disk_->used() + bytes / 2);
+  CompactEagerly();
+  Reopen();
+  for (const bool is_ample : {false, true}) {
+    if (is_ample) disk_->set_capacity(kLargeDisk);
+    for (int flush = 0; flush < 2; ++flush) {
+      Put(flush, 1, 10);
+      Settle();
+    }
+    EXPECT_EQ(Depth(), is_ample ? 1u : 40u);
+    EXPECT_EQ(db_->GetMetrics().background_errors, 0u);
+  }
+  ExpectIntact();
+}
+
+TEST_F(AutomaticBlobTest, WithAMinBlobSizeOf0CompactionsPutValuesIntoTables) {
+  CompactEagerly();
+  LoadInterleaved(3);
+  ASSERT_OK(db_->SetOptions({{"min_blob_size", "0"}}));
+  Settle();
+  EXPECT_EQ(AutomaticFiles(), 3u);
+  Put(5, 1, 10);
+  Settle();
+  EXPECT_EQ(AutomaticFiles(), 0u);
+  ExpectIntact();
 }
 
 TEST_F(AutomaticBlobTest, GarbageIsCollectedAbove15Percent) {
   CompactEagerly();
+  UseSmallTables();
   Create();
   for (int file = 0; file < 4; ++file) {
     Put(file * kKeys);
@@ -56,36 +103,84 @@ TEST_F(AutomaticBlobTest, GarbageIsCollectedAbove15Percent) {
   ExpectIntact();
 }
 
-TEST_F(AutomaticBlobTest, MuchGarbageSlowsWritesDownUntilItIsCollected) {
+TEST_F(AutomaticBlobTest, ALargeDeleteSlowsWritesDownButRejectsNoSmallOne) {
   constexpr int kFiles = 16;
   options_.write_buffer_size = kMiB;
   CompactEagerly();
-  Create();
-  for (int file = 0; file < kFiles; ++file) {
-    Put(file * kKeys);
-    Settle();
-  }
+  LoadInterleaved(kFiles);
   for (int i = 0; i < kFiles * kKeys; ++i) {
-    if (i % 4 != 0) Delete(i);
+    if (i / kFiles % 4 != 0) Delete(i);
   }
-  uint64_t lowest_rate = UINT64_MAX;
+  int slow_jobs = 0;
   SyncPoints::Set("CompactionManager:BeforePick", [&] {
+    clock_->Advance(absl::Milliseconds(10));
     const uint64_t rate = db_->GetMetrics().delayed_write_rate;
-    if (rate != 0) lowest_rate = std::min(lowest_rate, rate);
+    if (rate == 0) return;
+    ++slow_jobs;
+    EXPECT_GT(rate, kMiB / 2);
+    Put(0, 1, 100, {.no_slowdown = true});
   });
   Settle();
   SyncPoints::ClearAll();
-  EXPECT_EQ(lowest_rate, 64 * kMiB);
+  EXPECT_GT(slow_jobs, 0);
   EXPECT_EQ(db_->GetMetrics().delayed_write_rate, 0u);
   ExpectIntact();
+}
+
+// The large values are 1% of the keys, and the small ones lie between them.
+TEST_F(AutomaticBlobTest, AFewDeletesThatHideMostOfTheBytesAreCompacted) {
+  constexpr int kAll = 100 * kKeys;
+  options_.disable_auto_compactions = false;
+  for (const bool deletes_large : {true, false}) {
+    Create();
+    Put(0, kAll, 20);
+    Settle();
+    for (int i = 0; i < kAll; i += 100) Put(i, 1, 30'000);
+    ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    const Metrics before = db_->GetMetrics();
+    ASSERT_GT(before.blob_file_bytes, 5 * before.table_bytes);
+    for (int i = deletes_large ? 0 : 1; i < kAll; i += 100) Delete(i);
+    Settle();
+    const Metrics after = db_->GetMetrics();
+    EXPECT_EQ(after.blob_files == 0, deletes_large);
+    EXPECT_EQ(after.compactions > before.compactions, deletes_large);
+  }
+}
+
+TEST_F(AutomaticBlobTest, GarbageBelowTheLimitStaysInAnIdleDatabase) {
+  CompactEagerly();
+  LoadInterleaved(16, 12'000);
+  Put(16 * kKeys, 12 * kKeys, 12'000);  // Only a large database becomes idle.
+  for (int i = 0; i < 16 * 3; ++i) Delete(i);
+  Settle();
+  const uint64_t before = db_->GetMetrics().blob_bytes_written;
+  for (int look = 0; look < 30; ++look) {
+    clock_->Advance(absl::Seconds(5));
+    RunJobs();
+  }
+  EXPECT_EQ(db_->GetMetrics().blob_bytes_written, before);
+}
+
+TEST_F(AutomaticBlobTest, DroppingARangeOfMergedValuesFreesItsFiles) {
+  UseSmallTables();
+  const uint64_t bytes = LoadInterleaved(20);
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  EXPECT_EQ(Depth(), 1u);
+  const uint64_t before = Written();
+  ASSERT_OK(db_->DeleteRange({}, Key(0), Key(5 * kKeys)));
+  Settle();
+  EXPECT_LT(db_->GetMetrics().blob_file_bytes, bytes * 82 / 100);
+  EXPECT_LT(Written() - before, kTableBytes);
 }
 
 TEST_F(AutomaticBlobTest, Level0GoesDownOntoTablesThatHaveTheirValues) {
   options_.disable_auto_compactions = false;
   options_.adaptive_compaction = false;
   Create();
+  ASSERT_OK(db_->SetOptions({{"min_blob_size", "0"}}));
   Put(0, 4 * kKeys);
   ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_OK(db_->SetOptions({{"min_blob_size", "auto"}}));
   const uint64_t bytes = db_->GetMetrics().table_bytes;
   for (int file = 0; file < 4; ++file) {
     for (int i = file; i < 4 * kKeys; i += 4) Put(i, 1);
@@ -98,6 +193,7 @@ TEST_F(AutomaticBlobTest, Level0GoesDownOntoTablesThatHaveTheirValues) {
 
 TEST_F(AutomaticBlobTest, AnIdleDatabaseFreesOneFileThatIsMostlyDead) {
   CompactEagerly();
+  UseSmallTables();
   Create();
   for (int file = 0; file < 16; ++file) {
     Put(file * kKeys, kKeys, 3 * kValueBytes);
@@ -142,129 +238,6 @@ TEST_F(AutomaticBlobTest, DeletesFreeSpaceOnADiskThatAnotherProgramHasFilled) {
   Settle();
   EXPECT_LT(db_->GetMetrics().blob_file_bytes, bytes / 10 * 9);
   EXPECT_TRUE(ContentOf(*db_) == model_);
-}
-
-TEST_F(AutomaticBlobTest, ValuesReturnWhenTheFamilyGetsATtl) {
-  CompactEagerly();
-  Create();
-  Put(0);
-  EXPECT_EQ(Flush(), kAdopted);
-  ASSERT_OK(db_->SetOptions({{"ttl", "24h"}}));
-  ASSERT_OK(db_->WaitForIdle());
-  EXPECT_EQ(AutomaticFiles(), 0u);
-  ExpectIntact();
-}
-
-TEST_F(AutomaticBlobTest, ATtlErasesDeletedValuesWithoutSpaceForAllValues) {
-  options_.disable_auto_compactions = false;
-  clock_->Advance(absl::Hours(1));  // A table from the time 0 has no age.
-  for (const bool is_limit : {false, true}) {
-    options_.max_space_bytes = 0;
-    const uint64_t bytes = LoadInterleaved(24);
-    if (is_limit) {
-      options_.max_space_bytes = bytes + bytes / 2;
-      Reopen();
-    } else {
-      disk_->set_capacity(disk_->used() + bytes / 2);
-    }
-    const uint64_t before = faults_->bytes_appended(IoContext::Kind::kTable);
-    const std::string deleted = model_[Key(7)].substr(0, 32);
-    ASSERT_OK(db_->SetOptions({{"ttl", "1s"}}));
-    Settle();
-    EXPECT_EQ(AutomaticFiles(), 24u);  // None has anything to erase.
-    for (int i = 7; i < 27; ++i) Delete(i);
-    Settle();
-    clock_->Advance(absl::Seconds(5));
-    while (executor_->RunOne()) {
-    }
-    EXPECT_EQ(AutomaticFiles(), 4u) << is_limit;
-    for (const std::string& path : memory_->Files()) {
-      EXPECT_EQ(memory_->GetBytes(path)->find(deleted), std::string::npos)
-          << path << " " << is_limit;
-    }
-    EXPECT_LT(faults_->bytes_appended(IoContext::Kind::kTable) - before,
-              4 * bytes);
-    ExpectIntact();
-  }
-}
-
-TEST_F(AutomaticBlobTest, ScansBringValuesBackOnlyIfTheyFitUnderTheLimit) {
-  options_.disable_auto_compactions = false;
-  for (const uint64_t percent : {220u, 300u}) {
-    options_.max_space_bytes = 0;
-    options_.max_space_bytes = LoadInterleaved(8, 1250) * percent / 100;
-    Reopen();
-    for (int scans = 0; scans < 100 && AutomaticFiles() > 0; ++scans) {
-      EXPECT_TRUE(ContentOf(*db_, {.fill_cache = false}) == model_);
-      EXPECT_OK(db_->WaitForIdle());
-    }
-    EXPECT_EQ(AutomaticFiles(), percent == 220 ? 8u : 0u) << percent;
-  }
-}
-
-TEST_F(AutomaticBlobTest, RepeatedScansBringValuesBackIntoTablesOnce) {
-  const auto load = [this](int first) {
-    for (int i = first; i < first + 1000; ++i)
-      Put(i, 1, 1000 + random_.Uniform(400));
-    Settle();
-  };
-  const auto scan = [this] {
-    EXPECT_TRUE(ContentOf(*db_, {.fill_cache = false}) == model_);
-    EXPECT_OK(db_->WaitForIdle());
-  };
-  options_.disable_auto_compactions = false;
-  Create();
-  load(0);
-  // These Gets read as many values as 20 scans, and about 5 scans are enough.
-  for (int i = 0; i < 20'000; ++i) {
-    std::string value;
-    ASSERT_OK(db_->Get({.fill_cache = false}, Key(i % 1000), &value));
-  }
-  scan();
-  ASSERT_EQ(AutomaticFiles(), 1u);
-  for (int scans = 1; scans < 60 && AutomaticFiles() > 0; ++scans) scan();
-  ASSERT_EQ(AutomaticFiles(), 0u);
-  const uint64_t written = db_->GetMetrics().compaction_written_bytes;
-  EXPECT_LT(written, 1'500'000u);
-  for (int scans = 0; scans < 5; ++scans) scan();
-  EXPECT_EQ(db_->GetMetrics().compaction_written_bytes, written);
-  load(1000);
-  EXPECT_EQ(AutomaticFiles(), 0u);
-  EXPECT_EQ(db_->GetMetrics().blob_bytes_written, 0u);
-  ExpectIntact();
-}
-
-TEST_F(AutomaticBlobTest, ACompactRangeWithBoundsMovesNoValueAfterALoad) {
-  Create();
-  Put(0);
-  ASSERT_EQ(Flush(), kAdopted);
-  Put(kKeys, kKeys, kValueBytes, {.disable_wal = true});
-  ASSERT_EQ(Flush(), kCopied);
-  const Names files = BlobFilesOf(*db_);
-  ASSERT_OK(db_->CompactRange({}, Key(50), Key(150)));
-  EXPECT_EQ(BlobFilesOf(*db_), files);
-  EXPECT_EQ(db_->GetMetrics().blob_bytes_read, 0u);
-  Put(2 * kKeys);
-  EXPECT_NE(Flush(), kInTable);
-  ExpectIntact();
-}
-
-TEST_F(AutomaticBlobTest, ErasureWithBoundsStopsSeparationUntilOneWithout) {
-  Create();
-  for (int file = 0; file < 2; ++file) {
-    Put(file * kKeys);
-    ASSERT_EQ(Flush(), kAdopted);
-  }
-  Put(7, 1);
-  ASSERT_OK(db_->CompactRange({}, Key(7), Key(7)));
-  EXPECT_EQ(AutomaticFiles(), 1u);  // The second file has nothing to erase.
-  Put(2 * kKeys);
-  EXPECT_EQ(Flush(), kInTable);
-  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
-  EXPECT_EQ(AutomaticFiles(), 0u);
-  Put(3 * kKeys);
-  EXPECT_EQ(Flush(), kAdopted);
-  ExpectIntact();
 }
 
 }  // namespace

@@ -147,18 +147,18 @@ TEST_F(AutomaticBlobCrashTest, CopiesAfterFailedLinksSurviveEveryCrash) {
   CheckEveryCrash();
 }
 
-// After scans, the same background compaction returns the values as for a ttl.
-TEST_F(AutomaticBlobCrashTest,
-       ACopyAndAReturnInTheBackgroundSurviveEveryCrash) {
+TEST_F(AutomaticBlobCrashTest, ACopyAndAMergeByCompactRangeSurviveEveryCrash) {
   ASSERT_NO_FATAL_FAILURE(MakeBothKindsOfFile());
-  ASSERT_OK(db_->SetOptions({{"ttl", "24h"}}));
-  ASSERT_OK(db_->WaitForIdle());
-  ASSERT_EQ(AutomaticFiles(), 0u);
+  const Names before = BlobFilesOf(*db_);
+  ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_GT(AutomaticFiles(), 0u);
+  ASSERT_NE(BlobFilesOf(*db_), before);
   CheckEveryCrash();
 }
 
-TEST_F(AutomaticBlobCrashTest, ACopyAndAReturnByCompactRangeSurviveEveryCrash) {
+TEST_F(AutomaticBlobCrashTest, ACopyAndAReturnToTablesSurviveEveryCrash) {
   ASSERT_NO_FATAL_FAILURE(MakeBothKindsOfFile());
+  ASSERT_OK(db_->SetOptions({{"min_blob_size", "0"}}));
   ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
   ASSERT_EQ(AutomaticFiles(), 0u);
   CheckEveryCrash();

@@ -50,7 +50,7 @@ TEST_F(AutomaticBlobTest, AWalWhoseSyncHasFailedIsNotAdopted) {
   ExpectIntact();
 }
 
-TEST_F(AutomaticBlobTest, SeparationContinuesAfterACompactRangeHasFailed) {
+TEST_F(AutomaticBlobTest, AdoptionContinuesAfterACompactRangeHasFailed) {
   Create();
   Put(0);
   ASSERT_EQ(Flush(), kAdopted);

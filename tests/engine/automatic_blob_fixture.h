@@ -37,6 +37,7 @@ inline constexpr uint64_t kLargeDisk = uint64_t{1} << 40;
 // A usual flush has so many keys with values of this size.
 inline constexpr int kKeys = 100;
 inline constexpr size_t kValueBytes = 4000;
+inline constexpr uint64_t kTableBytes = 512 << 10;  // For UseSmallTables.
 
 // Where a flush has put its large values.
 inline constexpr std::string_view kInTable = "the table";
@@ -175,6 +176,34 @@ class AutomaticBlobTest : public testing::Test {
     return memory_->GetBytes("/db/" + name).value();
   }
   uint64_t AutomaticFiles() { return db_->GetMetrics().automatic_blob_files; }
+
+  // The bytes that were written to tables and blob files.
+  uint64_t Written() const {
+    return faults_->bytes_appended(IoContext::Kind::kTable);
+  }
+  // The most blob files that a table refers to.
+  size_t Depth() {
+    size_t depth = 0;
+    const std::vector<LiveTable> tables = db_->GetLiveTables().value();
+    for (const LiveTable& table : tables)
+      depth = std::max(depth, table.blob_files.size());
+    return depth;
+  }
+  bool IsOnDisk(std::string_view bytes) const {
+    return std::ranges::any_of(memory_->Files(), [&](const std::string& path) {
+      return memory_->GetBytes(path)->find(bytes) != std::string::npos;
+    });
+  }
+  void RunJobs() {
+    while (executor_->RunOne()) {
+    }
+  }
+  // A table has the values of about one flush, as with the default options.
+  void UseSmallTables() {
+    options_.disable_auto_compactions = false;
+    options_.target_file_size_base = kTableBytes;
+    options_.max_bytes_for_level_base = 4 * kTableBytes;
+  }
 
   // Reads everything in each way, from the files.
   void ExpectContent(const Content& expected,

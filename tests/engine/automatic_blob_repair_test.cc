@@ -350,6 +350,25 @@ TEST_P(AutomaticBlobRepairTest, AFollowerReadsAndCopiesOneThatWasRemoved) {
   EXPECT_TRUE(ContentOf(*follower) == ContentOf(*db_));
 }
 
+TEST_P(AutomaticBlobRepairTest, MergedFilesAreFollowedBackedUpAndRepaired) {
+  const auto follower = Must(DB::OpenReadOnly(options_, "/db"));
+  const std::string first = FlushValues();
+  FlushValues(kKeys / 2);
+  Must(follower->CatchUp());
+  Must(db_->CompactRange({}, std::nullopt, std::nullopt));
+  ASSERT_FALSE(Exists(*disk_, first));
+  ASSERT_GT(db_->GetMetrics().blob_bytes_read, 0u);
+  ASSERT_GT(db_->GetMetrics().automatic_blob_files, 1u);
+  EXPECT_TRUE(ContentOf(*follower) == content_);
+  Must(follower->CatchUp());
+  EXPECT_TRUE(ContentOf(*follower) == content_);
+  const auto backups = Must(BackupEngine::Open({.file_system = disk_}, "/b"));
+  Must(backups->RestoreBackup(Must(backups->CreateBackup(*db_)).id, "/new"));
+  EXPECT_TRUE(ContentAt(options_, "/new") == content_);
+  Must(db_->Close());
+  EXPECT_EQ(LostRanges(RepairCopy(/*has_manifest=*/false)), 0u);
+}
+
 TEST_P(AutomaticBlobRepairTest, VerifyChecksumsAndBackupsFindCorruption) {
   const std::string blob = FlushValues();
   const auto reader = Must(DB::OpenReadOnly(options_, "/db"));

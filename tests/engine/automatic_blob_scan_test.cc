@@ -1,5 +1,5 @@
-// Scans that wait for the disk bring the values of automatic blob files back
-// into tables sooner than scans whose reads the kernel's cache answers.
+// Scans pay for the merges of blob files, within the limits on compactions for
+// reads. Those that wait for the disk pay sooner.
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -66,7 +66,8 @@ class AutomaticBlobScanTest : public AutomaticBlobTest {
     options_.write_buffer_size = 16 * kMiB;
     options_.disable_auto_compactions = false;
     Create();
-    for (int i = 0; i < 1200; ++i) Put(i, 1, 4000 + random_.Uniform(1000));
+    for (int i = 0; i < 1200; ++i)
+      Put(i * 77 % 1200, 1, 4000 + random_.Uniform(1000));
     ASSERT_EQ(Flush(), kAdopted);
     const std::string name = *BlobFilesOf(*db_).begin();
     blob_file_ = std::stoull(name);
@@ -75,32 +76,33 @@ class AutomaticBlobScanTest : public AutomaticBlobTest {
     Reopen();
   }
 
-  // Scans until the values have returned, while each read of a value takes
+  void Scan(int first, int count) {
+    {
+      const std::unique_ptr<Iterator> it =
+          db_->NewIterator({.fill_cache = false});
+      for (it->Seek(Key(first)); it->Valid() && --count > 0;) it->Next();
+      EXPECT_OK(it->status());
+    }
+    RunJobs();
+  }
+
+  // Scans until the values have been merged, while each read of a value takes
   // `read_time`. Returns how many of these reads were samples.
-  uint64_t SamplesUntilValuesReturn(absl::Duration read_time) {
+  uint64_t SamplesUntilMerged(absl::Duration read_time) {
     uint64_t samples = 0;
-    const auto on_read = [&](uint64_t offset) {
+    watched_->on_read = [&](uint64_t offset) {
       clock_->Advance(read_time);
       if (IsBlobStepSample({.file = blob_file_, .offset = offset})) ++samples;
     };
-    for (int scan = 0; scan < 100; ++scan) {
-      const std::unique_ptr<Iterator> it =
-          db_->NewIterator({.fill_cache = false});
-      // The read of a seek is never a sample.
-      for (it->SeekToFirst(); it->Valid();) {
-        const uint64_t before = samples;
-        watched_->on_read = on_read;
-        it->Next();
-        watched_->on_read = nullptr;
-        if (samples == before) continue;
-        while (executor_->RunOne()) {
-        }
-        EXPECT_OK(db_->WaitForIdle());
-        if (AutomaticFiles() == 0) return samples;
-      }
-      EXPECT_OK(it->status());
+    // The scans are short, because an old iterator would prevent the merge.
+    for (int scan = 0; scan < 10'000; ++scan) {
+      Scan(scan * 40 % 1200, 40);
+      if (db_->GetMetrics().blob_bytes_written == 0) continue;
+      watched_->on_read = nullptr;
+      return samples;
     }
-    ADD_FAILURE() << "the values have not returned";
+    watched_->on_read = nullptr;
+    ADD_FAILURE() << "the values were not merged";
     return samples;
   }
 
@@ -119,11 +121,72 @@ TEST_F(AutomaticBlobScanTest, AReadOf20To200MicrosecondsIsChargedAsAWait) {
     // In units of 25 ns, moving 8 bytes takes 1. A sample stands for 64 steps,
     // each of which loses one microsecond in addition to its wait.
     const uint64_t moving = db_->GetMetrics().automatic_blob_file_bytes / 8;
-    const uint64_t sample = (1 + each.charged_micros) * 40 * 64;
-    // A sample finds that those before it have lost as much as moving takes.
-    EXPECT_EQ(SamplesUntilValuesReturn(absl::Microseconds(each.read_micros)),
-              (moving + sample - 1) / sample + 1);
+    const uint64_t least = moving / ((1 + each.charged_micros) * 40 * 64);
+    const uint64_t samples =
+        SamplesUntilMerged(absl::Microseconds(each.read_micros));
+    EXPECT_GE(samples, least);
+    // The table has a cost too, and the reads of the merge are counted.
+    EXPECT_LE(samples, least * 3 / 2 + 40);
     EXPECT_TRUE(ContentOf(*db_) == model_);
+  }
+}
+
+TEST_F(AutomaticBlobScanTest, GetsCauseNoMerge) {
+  Load();
+  for (int i = 0; i < 30'000; ++i) {
+    std::string value;
+    ASSERT_OK(db_->Get({.fill_cache = false}, Key(i % 1200), &value));
+  }
+  Settle();
+  EXPECT_EQ(db_->GetMetrics().blob_bytes_written, 0u);
+}
+
+TEST_F(AutomaticBlobScanTest, ScansMergeEachValueOnceAlsoAcrossRestarts) {
+  UseSmallTables();
+  const uint64_t bytes = LoadInterleaved(20, 1250);
+  const uint64_t before = Written();
+  for (int open = 0; open < 4; ++open) {
+    Reopen();
+    // The first two rounds read only a part of the keys.
+    const int count = open < 2 ? 700 * (open + 1) : 6400;
+    for (int scan = 0; scan < 15; ++scan) Scan(0, count);
+  }
+  EXPECT_GT(Written() - before, bytes * 3 / 4);
+  EXPECT_LT(Written() - before, bytes * 5 / 4);
+  EXPECT_LE(Depth(), 10u);
+  Put(0);
+  EXPECT_EQ(Flush(), kAdopted);
+  ExpectIntact();
+}
+
+TEST_F(AutomaticBlobScanTest, AFewValuesDoNotMakeReadsRewriteALargeTable) {
+  options_.disable_auto_compactions = false;
+  options_.compression = {Compression::None()};
+  CompactEagerly();
+  Create();
+  Put(0, 300, 1000);
+  ASSERT_EQ(Flush(), kAdopted);
+  Put(299, 6000, 600);
+  Settle();
+  options_.adaptive_compaction = true;
+  Reopen();
+  const uint64_t before = Written();
+  for (int scan = 0; scan < 300; ++scan) Scan(0, 300);
+  EXPECT_EQ(Written(), before);
+}
+
+TEST_F(AutomaticBlobScanTest, ScansMergeNothingWithoutSpaceOrIfTurnedOff) {
+  for (const int obstacle : {0, 1, 2, 3}) {
+    options_.disable_auto_compactions = false;
+    options_.max_space_bytes = 0;
+    options_.adaptive_compaction = obstacle != 1;
+    const uint64_t bytes = LoadInterleaved(8, 1250);
+    if (obstacle == 2) options_.max_space_bytes = bytes * 5 / 4;
+    Reopen();
+    if (obstacle == 3) disk_->set_capacity(disk_->used() + bytes);
+    for (int scan = 0; scan < 20; ++scan) Scan(0, 2560);
+    EXPECT_EQ(db_->GetMetrics().blob_bytes_written > 0, obstacle == 0)
+        << obstacle;
   }
 }
 

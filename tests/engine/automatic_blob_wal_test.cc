@@ -170,7 +170,7 @@ TEST_F(AutomaticBlobTest, SnapshotsAndIteratorsKeepTheirValues) {
   ASSERT_EQ(Flush(), kAdopted);
   ExpectContent(first, snapshot.get());
   ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
-  EXPECT_EQ(AutomaticFiles(), 0u);
+  EXPECT_EQ(AutomaticFiles(), 1u);
   ExpectContent(first, snapshot.get());
   it->SeekToLast();
   ASSERT_TRUE(it->Valid()) << it->status();

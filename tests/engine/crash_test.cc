@@ -12,7 +12,8 @@
 // The keys are in several column families, which share one history: the first
 // character of a key says which. The family "temp" is created and dropped
 // again. The values of "two" expire, and the others have a compaction filter.
-// Large values are in blob files, as long as the options say so.
+// Large values are in blob files, as long as the options say so. Those of "one"
+// are automatic, so its flushes may adopt their WAL.
 // Batches are written in all ways of write_ways.h, and the database is copied
 // in all ways of copy_ways.h. Now and then a snapshot is held, options change,
 // or a follower, a feed or a prefix is read.
@@ -42,6 +43,7 @@
 #include "tests/support/operations/write_ways.h"
 #include "tests/support/raising_small_jobs.h"
 #include "tests/support/simulated_executor.h"
+#include "tests/support/small_blob_limits.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 
@@ -161,6 +163,7 @@ class Script {
     const size_t copy_every = writes / kCopyWays;
     for (size_t i = 0; i < copy_every * kCopyWays; ++i) {
       if (i % copy_every == copy_every / 2) {
+        LargeValuesStep();
         CopyStep(static_cast<CopyWay>(i / copy_every));
         ReadStep();
         OptionsStep();
@@ -333,6 +336,29 @@ class Script {
              const WriteBatch& batch) {
     ASSERT_EQ(WriteBy(way, target(), options, batch), absl::OkStatus());
     Wall()->Move(absl::Seconds(1));
+  }
+
+  // The second flush adopts its WAL. Most of these values are replaced by the
+  // next call, so compactions merge the others into new files.
+  void LargeValuesStep() {
+    const ColumnFamily one = FamilyOf("1");
+    ASSERT_OK(db_->SetOptions(one, {{"min_blob_size", "auto"}}));
+    ASSERT_OK(db_->Flush());
+    NoteFlushed();
+    WriteBatch batch;
+    for (const std::string& key :
+         {std::string("1first"), std::string("1second"),
+          "1large" + std::to_string(history_.batches())}) {
+      const std::string value = std::string(1000, 'v') + Value();
+      batch.Put(one, key, value);
+      history_.Put(key, value);
+    }
+    history_.EndBatch();
+    Note(started_);
+    Write(WriteWay::kBatch, {}, batch);
+    Note(acknowledged_);
+    ASSERT_OK(db_->Flush());
+    NoteFlushed();
   }
 
   void OptionsStep() {
@@ -655,6 +681,7 @@ class CrashTest : public testing::Test {
 TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   const RaisingSmallJobs raising;
   const InterruptedCompactions interrupted;
+  const SmallBlobLimits blobs;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed_);
   script_ = std::make_unique<Script>(seed_);
   const uint64_t writes = Scaled(600, 200);
@@ -666,6 +693,7 @@ TEST_F(CrashTest, EveryOperationLeavesAPrefixOfTheHistory) {
   if (is_full) {
     EXPECT_GE(script_->files().operation_count(), 3000u);
     EXPECT_EQ(counts.Missing(), "");
+    blobs.ExpectAdoptionsAndMerges();
   }
   CheckAllImages(/*random_images=*/1);
 }

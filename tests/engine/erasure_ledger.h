@@ -1,14 +1,12 @@
 // ErasureLedger knows in which kinds of storage each secret (secret_search.h)
 // may still be. It states what CompactRange promises:
 //
-// - Any call erases from the tables and the automatic blob files what was
+// - Any call erases from the tables and the blob files what was
 //   deleted, was overwritten or had expired in its range before the call.
 // - A *thorough* call, which has no bounds or has rewrite_last_level, also
 //   erases that from all other storage.
 // - If several keys shared a secret, it is enough that calls have erased all of
-//   them, and that the last call is thorough. Only a blob file that
-//   min_blob_size has requested may then keep a value that was outside the
-//   range of every thorough call.
+//   them, and that the last call is thorough.
 //
 // A snapshot holds what it sees, and everything that has changed since it was
 // taken. What it has kept from a call must be erased after its release. The
@@ -82,7 +80,7 @@ class ErasureLedger {
     const KeyOrder before = model_.order(call.family);
     Storages left;
     if (!call.IsThorough()) {
-      left.set().reset(Bit(Storage::kTable));
+      left.set().reset(Bit(Storage::kTable)).reset(Bit(Storage::kBlobFile));
       left.reset(Bit(Storage::kCopiedFile)).reset(Bit(Storage::kAdoptedWal));
     }
     std::unordered_set<Secret> erased_everywhere;
@@ -197,7 +195,7 @@ class ErasureLedger {
         for (Copy& copy : copies) {
           if (!copy.allowed[Bit(Storage::kTable)] &&
               erased_everywhere.contains(copy.secret)) {
-            copy.allowed &= Storages().set(Bit(Storage::kBlobFile));
+            copy.allowed.reset();
           }
           secrets_.at(copy.secret).allowed |= copy.allowed;
         }

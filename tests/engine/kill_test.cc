@@ -32,6 +32,7 @@
 #include "tests/support/operations/operation_counts.h"
 #include "tests/support/operations/prefix_read.h"
 #include "tests/support/operations/write_ways.h"
+#include "tests/support/small_blob_limits.h"
 #include "tests/support/test_env.h"
 #include "util/coding.h"
 #include "util/os/system/process.h"
@@ -51,6 +52,10 @@ OperationCounts& Counts() {
   return *counts;
 }
 
+// All values are large, and each WAL has only puts to one column family. So
+// flushes adopt these WALs.
+bool adopts_wals = false;
+
 Options KillOptions() {
   Options options;
   options.create_if_missing = true;
@@ -60,7 +65,8 @@ Options KillOptions() {
   options.level0_file_num_compaction_trigger = 2;
   options.keep_wal_bytes = uint64_t{256} << 10;
   options.prefix_extractor = PrefixExtractor::FixedLength(3);
-  options.min_blob_size = 200;  // Until the child changes it in one family.
+  // The child may change this in one family.
+  options.min_blob_size = adopts_wals ? Options::kAutoBlobSize : 200;
   options.compaction_filter_factory = std::make_shared<JunkFilter>(Counts());
   options.column_families["other"] =
       static_cast<const ColumnFamilyOptions&>(options);
@@ -70,8 +76,8 @@ Options KillOptions() {
 
 // The last key of a batch is in another column family, which has expiry.
 ColumnFamily FamilyOf(DB& db, int part) {
-  return part < kKeysPerBatch - 1 ? db.DefaultColumnFamily()
-                                  : *db.GetColumnFamily("other");
+  return adopts_wals || part < kKeysPerBatch - 1 ? db.DefaultColumnFamily()
+                                                 : *db.GetColumnFamily("other");
 }
 
 // Batch `n` of a thread writes one value to all its keys of slot n % 64.
@@ -82,7 +88,7 @@ std::string KeyOf(int thread, uint64_t n, int part) {
 
 // "<n>:" and padding, so that memtables fill.
 std::string ValueOf(uint64_t n) {
-  return std::to_string(n) + ":" + std::string(200, 'v');
+  return std::to_string(n) + ":" + std::string(adopts_wals ? 1000 : 200, 'v');
 }
 
 struct Report {
@@ -105,8 +111,9 @@ void WriteUntilKilled(const Target& target, int pipe, int thread,
     for (int part = 0; part < kKeysPerBatch; ++part) {
       const ColumnFamily family = FamilyOf(target.db, part);
       const std::string key = KeyOf(thread, n, part);
-      if (n % 4 == 0) batch.DeleteRange(family, key, key + "~");
-      if (n % 4 != 0 || way == WriteWay::kIngestion) {
+      const bool is_plain = adopts_wals || n % 4 != 0;
+      if (!is_plain) batch.DeleteRange(family, key, key + "~");
+      if (is_plain || way == WriteWay::kIngestion) {
         batch.Put(family, key, ValueOf(n));
       } else if (family.id() == 0) {  // The same as a put.
         batch.Merge(family, key, ValueOf(n));
@@ -149,8 +156,10 @@ void WriteUntilKilled(const Target& target, int pipe, int thread,
   }
   const Target target{**db, options, "", Counts()};
   Random random(first[0]);
-  ExitUnlessOk(
-      SetRandomOptions(target, FamilyOf(**db, 0), random, random.OneIn(4)));
+  if (!adopts_wals) {
+    ExitUnlessOk(
+        SetRandomOptions(target, FamilyOf(**db, 0), random, random.OneIn(4)));
+  }
   ExitUnlessOk(CheckPrefixRead(target, FamilyOf(**db, 0), "t1/"));
   ExitUnlessOk(CopyBy(way, target, path + ".copy"));
   const Report report{kThreads, 0};
@@ -302,6 +311,29 @@ TEST_F(KillTest, AcknowledgedWritesSurviveKill9) {
               static_cast<unsigned long long>(rounds),
               static_cast<unsigned long long>(total_),
               Counts().ToString().c_str());
+}
+
+TEST_F(KillTest, AdoptedAndMergedBlobFilesSurviveKill9) {
+  const uint64_t seed = TestSeed();
+  SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << seed);
+  Random random(seed);
+  auto* const blobs =
+      new (mmap(nullptr, sizeof(SmallBlobLimits), PROT_READ | PROT_WRITE,
+                MAP_SHARED | MAP_ANONYMOUS, -1, 0)) SmallBlobLimits;
+  adopts_wals = true;
+  const uint64_t rounds = Scaled(8, kCopyWays);
+  for (uint64_t round = 0; round < rounds && !HasFailure(); ++round) {
+    SCOPED_TRACE(testing::Message() << "round " << round);
+    const auto way = static_cast<CopyWay>(round % kCopyWays);
+    const bool await_copy = round < kCopyWays;
+    KillOneChild(300 + random.Uniform(1000), way, await_copy);
+    if (!HasFailure()) Verify();
+    if (!HasFailure()) VerifyCopy(way, await_copy);
+  }
+  adopts_wals = false;
+  blobs->ExpectAdoptionsAndMerges();
+  std::destroy_at(blobs);
+  munmap(blobs, sizeof(SmallBlobLimits));
 }
 
 }  // namespace

@@ -88,6 +88,16 @@ class Draws final : public CommonDraws {
     db_.Write(options, batch, way);
   }
 
+  void WriteLargeValues(size_t f) {
+    WriteBatch batch;
+    for (int i = 0; i < 12; ++i) {
+      BatchChange change = Value(f, LoggedKey(), /*special=*/false);
+      change.value.insert(0, 1000, 'v');
+      db_.Add(batch, std::move(change));
+    }
+    db_.Write({}, batch);
+  }
+
   // Gives most keys of a family a record: enough for a table with a dictionary.
   // A few are large enough for blob files.
   void WriteRecords(size_t f) {

@@ -45,6 +45,7 @@
 #include "tests/support/operations/new_options.h"
 #include "tests/support/operations/operation_counts.h"
 #include "tests/support/raising_small_jobs.h"
+#include "tests/support/small_blob_limits.h"
 #include "tests/support/test_env.h"
 #include "util/random.h"
 #include "util/strings.h"
@@ -128,6 +129,18 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       reads_.CompareSnapshots(f);
     }
     vanishing_.FilterBesideTransaction();
+  }
+
+  // Unless the set of options asks for other blob files, the second flush
+  // adopts its WAL.
+  void FlushLargeValues() {
+    const size_t f = random_.Uniform(2);
+    if (!db_.always_has_blobs() && !db_.packs())
+      ASSERT_OK(
+          db_->SetOptions(db_.families()[f], {{"min_blob_size", "auto"}}));
+    db_.Flush();
+    draws_.WriteLargeValues(f);
+    db_.Flush();
   }
 
   void SetOptions() {
@@ -405,6 +418,7 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
       } else if (db_.packs() && i % (kUpkeepEvery / 2) == 0) {
         packing_.Pack(random_.Uniform(kFamilies.size()));
       }
+      if (i % (4 * kUpkeepEvery) == kUpkeepEvery / 4) FlushLargeValues();
       i % kUpkeepEvery == 0 ? UpkeepStep() : Step();
       if (i != kUpkeepEvery - 1) continue;
       // So that all kinds of upkeep meet what these have left.
@@ -457,8 +471,10 @@ class ModelTest : public testing::TestWithParam<std::tuple<int, OptionSet>> {
 TEST_P(ModelTest, AnswersLikeTheModel) {
   const RaisingSmallJobs raising;
   const InterruptedCompactions interrupted;
+  const SmallBlobLimits blobs;
   SCOPED_TRACE(testing::Message() << "LISSOM_SEED=" << Seed());
   Run(Steps());
+  if (!db_.always_has_blobs()) blobs.ExpectAdoptionsAndMerges();
   if (!HasFailure()) CompareWithOtherRuns();
 }
 

@@ -440,9 +440,8 @@ class RandomProgram {
   // The erased key has a large value, or is one of the small changes. In the
   // second case, the file must go although all of its large values are live.
   void EraseFromAutomaticFiles(size_t f) {
-    // An earlier call with bounds may have stopped the separation of values.
-    if (!random_.OneIn(4))
-      CompactRange({.family = f}, /*is_interrupted=*/false);
+    // This merges the files of earlier calls.
+    if (random_.OneIn(2)) CompactRange({.family = f}, /*is_interrupted=*/false);
     if (Failed()) return;
     const Neighbours neighbours = {.small_changes = random_.OneIn(2),
                                    .other_family = random_.OneIn(3)};

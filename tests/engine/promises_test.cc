@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <numeric>
 #include <string>
 #include <vector>
 
@@ -145,6 +146,38 @@ TEST(Promises, AutomaticBlobFilesNeedLittleMoreSpaceThanTables) {
     EXPECT_LE(automatic.idle_bytes, tables.idle_bytes * 5 / 4);
     EXPECT_LE(automatic.peak_disk_bytes,
               tables.peak_disk_bytes + tables.live_bytes / 2);
+  });
+}
+
+TEST(Promises, BlobGarbageIsBoundedHoweverSlowCompactionsAre) {
+  ForEachProgram(Scaled(2), [](const RandomProgram::Plan& plan) {
+    const Costs costs = CostProgram(plan.seed, true).OutpaceCompactions();
+    EXPECT_LE(costs.peak_disk_bytes,
+              costs.live_bytes * 5 / 2 + 4 * CostProgram::kSmallTableBytes);
+    EXPECT_LE(costs.idle_bytes, costs.live_bytes * 5 / 4);
+  });
+}
+
+TEST(Promises, BlobFilesAreFewAndReadsMoveEachValueAtMostOnce) {
+  ForEachProgram(Scaled(2), [](const RandomProgram::Plan& plan) {
+    const Costs costs =
+        CostProgram(plan.seed, true).ReadOrEraseLargeValues(/*reads=*/true);
+    EXPECT_LE(costs.blob_files, 64 + 2 * costs.tables);
+    const uint64_t moved = std::accumulate(
+        costs.bytes_moved.begin(), costs.bytes_moved.end(), uint64_t{0});
+    EXPECT_GT(moved, 0u);
+    // Each value has 16 more bytes in its new file.
+    EXPECT_LE(moved, costs.live_bytes * 102 / 100);
+  });
+}
+
+TEST(Promises, SmallCallsOfCompactRangeAfterTheFirstOneAreLocal) {
+  ForEachProgram(Scaled(2), [](const RandomProgram::Plan& plan) {
+    const Costs costs =
+        CostProgram(plan.seed, true).ReadOrEraseLargeValues(/*reads=*/false);
+    EXPECT_LE(costs.bytes_moved[0], costs.live_bytes * 102 / 100);
+    for (size_t call = 1; call < costs.bytes_moved.size(); ++call)
+      EXPECT_LE(costs.bytes_moved[call], 4 * costs.table_bytes) << call;
   });
 }
 

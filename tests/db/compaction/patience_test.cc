@@ -107,13 +107,8 @@ TEST_F(PatienceTest, ALevelThatIsNotNeededIsEmptiedWhenWritesContinue) {
   EXPECT_EQ(Pick(Tree(4, levels)), "L4 -> L5 (level-size)");
 }
 
-TEST_F(PatienceTest, CheapCompactionsAreNotPostponed) {
-  EXPECT_EQ(Pick(Tree(4, Levels(1))), "L0 -> L5 (level0-count)");
-  EXPECT_EQ(Pick(Tree(4, Levels(2))), "nothing");
-  EXPECT_EQ(Pick(Tree(0, "L5: 2[n-z]:17M\nL6: 1[a-m]@1-50:90M")),
-            "L5 -> L6 (level-size)");
-  EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]:11M")), "L0 -> L6 (level0-count)")
-      << "the column family is small";
+TEST_F(PatienceTest, ASmallColumnFamilyPostponesNothing) {
+  EXPECT_EQ(Pick(Tree(4, "L6: 1[a-z]:11M")), "L0 -> L6 (level0-count)");
 }
 
 // Each flush leads to such a search, which holds the database's mutex.

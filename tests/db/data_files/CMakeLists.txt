@@ -1,6 +1,7 @@
 lissom_test(blob_file_test DEPS lissom::data_files)
 lissom_test(blob_format_test DEPS lissom::data_files)
 lissom_test(blob_life_test DEPS lissom::db)
+lissom_test(blob_remains_test DEPS lissom::data_files)
 lissom_test(blob_set_test DEPS lissom::data_files)
 lissom_test(blob_writer_test DEPS lissom::data_files)
 lissom_test(open_tables_test DEPS lissom::data_files lissom::output THREADS)

@@ -241,7 +241,7 @@ TEST_F(BlobLifeTest, ATableRefersToFewFiles) {
   for (int i = 0; i < 140; ++i) Put(i, i + 1, 'a');
   const Content content = ContentOf(*db_);
   Must(CompactAll(*db_));
-  EXPECT_EQ(Must(db_->GetLiveTables()).at(0).blob_files.size(), 128u);
+  EXPECT_EQ(Must(db_->GetLiveTables()).at(0).blob_files.size(), 1u);
   EXPECT_EQ(ContentOf(*db_), content);
 }
 

@@ -196,9 +196,8 @@ class BlobErasureTest : public RangeCompactionTest {
 TEST_F(BlobErasureTest, EmptiesFilesThatTablesOutsideTheRangeReferTo) {
   Open();
   FillBlobFiles(2);
+  ASSERT_FALSE(Holders().empty());
   Must(db_->CompactRange({}, Key(0), Key(1)));
-  ASSERT_EQ(Holders().size(), 2u);
-  Must(db_->CompactRange(Rewriting(), Key(0), Key(1)));
   ExpectErased();
   EXPECT_EQ(std::ssize(ContentOf(*db_)), kKeys - 2);
 }

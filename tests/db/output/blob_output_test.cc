@@ -44,7 +44,7 @@ class BlobOutputTest : public blob_disk::BlobDiskTest {
   void Start(BlobOutputOptions options) {
     options.files = &files_;
     output_ = std::make_unique<BlobOutput>(
-        options, [this] { return NewWriter(next_number_++); });
+        source_->order, options, [this] { return NewWriter(next_number_++); });
   }
   absl::Status Add(EntryKind kind, std::string_view value) {
     return output_->Add(kind, value, [&](EntryKind its, std::string_view got) {
@@ -61,9 +61,9 @@ class BlobOutputTest : public blob_disk::BlobDiskTest {
   // Returns the entries of the table, with "value@expiry in file" for those
   // that are apart. Checks that its list of files covers exactly these.
   std::vector<std::string> FinishTable() {
-    const uint64_t weight = output_->table_weight();
+    const uint64_t bytes = output_->table_bytes();
     const std::vector<BlobUse> uses = output_->FinishTable().value();
-    EXPECT_EQ(weight, BlobWeight(BlobFileInfo(), BlobBytesOf(uses)));
+    EXPECT_EQ(bytes, BlobBytesOf(uses));
     const BlobSet set = SetOf(uses);
     BlobUseCheck check(uses);
     std::vector<std::string> texts;
@@ -142,14 +142,23 @@ TEST_F(BlobOutputTest, OnlyValuesOfEmptiedFilesAreReadAndTheyKeepTheirExpiry) {
   }
 }
 
-TEST_F(BlobOutputTest, EachTableRefersToAtMostMaxFilesWithItsOwn) {
-  Start({.min_size = 16, .max_files = 2});
-  for (const uint64_t file : {2, 3, 1}) EXPECT_OK(AddOld(file, 1));
+TEST_F(BlobOutputTest, InputsThatAreDroppedOrMovedAreRemains) {
+  const uint64_t second[] = {2};
+  Start({.min_size = 16, .emptied = second});
+  const auto note = [this](std::string_view key, uint64_t file, size_t index) {
+    output_->NoteInput({key, PackTrailer(1, EntryKind::kBlobReference)},
+                       Encoded(old_[file - 1].references[index]));
+  };
+  note("kept", 1, 0);
+  EXPECT_OK(AddOld(1, 0));
+  note("lost", 1, 1);
+  note("moved", 2, 0);
   EXPECT_OK(AddOld(2, 0));
-  EXPECT_EQ(FinishTable(), (Texts{short_ + "@0 in 2", short_ + "@0 in 10",
-                                  short_ + "@0 in 10", long_ + "@0 in 2"}));
-  EXPECT_OK(AddOld(3, 0));
-  EXPECT_EQ(FinishTable(), Texts{long_ + "@0 in 3"});
+  note("the last", 3, 0);
+  EXPECT_TRUE(output_->TakeRemains() ==
+              (RemainsByFile{{1, {.ranges = {{"lost", "lost"}}}},
+                             {2, {.ranges = {{"moved", "moved"}}}},
+                             {3, {.ranges = {{"the last", "the last"}}}}}));
 }
 
 TEST_F(BlobOutputTest, ADamagedValueNeverGetsANewChecksum) {
@@ -161,7 +170,7 @@ TEST_F(BlobOutputTest, ADamagedValueNeverGetsANewChecksum) {
     EXPECT_EQ(blob_disk::DetailIn(AddOld(2, 1)).file, old_[1].path);
     EXPECT_TRUE(absl::IsDataLoss(output_->Load(reference).status()));
   }
-  Start({.emptied = second, .damaged = second, .max_files = 1});
+  Start({.emptied = second, .damaged = second});
   EXPECT_OK(AddOld(2, 1));
   EXPECT_FALSE(output_->Load(old_[1].references[0]).value());
   EXPECT_EQ(output_->Load(old_[0].references[0]).value()->value(), long_);

@@ -25,13 +25,6 @@ constexpr size_t kMiB = size_t{1} << 20;
 
 class ValueSurvey : public ::testing::Test {
  protected:
-  // Returns a table of any family, whose list of blob files has this size.
-  auto TableWithList(size_t bytes) {
-    TableMetadata table = testing::ParseTable("1[a-z]");
-    table.blob_files.resize(bytes / sizeof(BlobUse));
-    return world_.Open(table);
-  }
-
   // Gives the family two blob files of this kind, with so many bytes together.
   void SetBlobFiles(BlobKind kind, uint64_t bytes) {
     TableMetadata table = testing::ParseTable("1[a-z]");
@@ -73,29 +66,6 @@ class ValueSurvey : public ::testing::Test {
   std::shared_ptr<const Version> version_ = std::make_shared<const Version>(
       world_.order(), std::array<Version::Level, Version::kLevels>());
 };
-
-TEST_F(ValueSurvey, ListsOfBlobFilesMayTake25PercentOfTheCacheOr4MiB) {
-  for (const auto& [cache_bytes, list_bytes] :
-       {std::pair(kMiB, 4 * kMiB), std::pair(32 * kMiB, 8 * kMiB)}) {
-    SCOPED_TRACE(cache_bytes);
-    world_.source().cache->SetCapacity(cache_bytes);
-    world_.source().separation->Restart();
-    const auto large = TableWithList(list_bytes - (16 << 10));
-    EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
-    const auto small = TableWithList(16 << 10);
-    EXPECT_EQ(PlaceOfValues(), ValuePlace::kTable);
-  }
-}
-
-TEST_F(ValueSurvey, ListsThatWereTooLongStopSeparationUntilItIsRestarted) {
-  auto table = TableWithList(5 * kMiB);
-  ASSERT_EQ(PlaceOfValues(), ValuePlace::kTable);
-  EXPECT_FALSE(Separates(options_, world_.source()));  // Compactions ask this.
-  table = nullptr;
-  EXPECT_EQ(PlaceOfValues(), ValuePlace::kTable);
-  world_.source().separation->Restart();
-  EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
-}
 
 TEST_F(ValueSurvey, SmallValuesAreCopiedOnceAdoptedFilesTakeHalfOfTheMemory) {
   const uint64_t half = ProcessMemoryLimit(*FileSystem::Posix()) / 2;

@@ -157,6 +157,12 @@ VersionEdit RandomEdit(Random& random) {
   }
   while (random.OneIn(3))
     edit.blob_deletions[RandomFileNumber(random)] = RandomNumber(random);
+  for (uint64_t i = random.Uniform(3); i > 0; --i) {
+    BlobRemains& remains = edit.blob_remains[RandomFileNumber(random)];
+    remains = {.time = RandomNumber(random), .is_anywhere = random.OneIn(2)};
+    for (uint64_t n = random.Uniform(3); n > 0; --n)
+      remains.ranges.emplace_back(std::string(n - 1, 'a'), std::string(n, 'z'));
+  }
   while (!random.OneIn(3)) {
     edit.added.push_back(
         {.level = RandomLevel(random), .table = RandomTable(random)});

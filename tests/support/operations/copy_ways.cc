@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include "db/filename.h"
@@ -58,7 +59,7 @@ absl::Status RewriteAllTables(DB& db) {
 }
 
 // Leaves the directory as if the inputs of the last compactions had not been
-// removed.
+// removed. These include the blob files that they have merged.
 absl::Status KeepReplacedTables(const Options& options,
                                 const std::string& path) {
   const std::shared_ptr<FileSystem> files = FilesOf(options);
@@ -68,15 +69,21 @@ absl::Status KeepReplacedTables(const Options& options,
   LISSOM_RETURN_IF_ERROR(RewriteAllTables(*db));
   LISSOM_ASSIGN_OR_RETURN(const std::vector<LiveTable> tables,
                           db->GetLiveTables());
+  std::set<std::string> names;
   for (const LiveTable& table : tables) {
-    const std::string name = path + "/" + table.file_name;
-    LISSOM_RETURN_IF_ERROR(files->LinkFile(name, name + ".kept", {}));
+    names.insert(path + "/" + table.file_name);
+    for (const std::string& blob_file : table.blob_files)
+      names.insert(path + "/" + blob_file);
   }
+  for (const std::string& name : names)
+    LISSOM_RETURN_IF_ERROR(files->LinkFile(name, name + ".kept", {}));
   LISSOM_RETURN_IF_ERROR(RewriteAllTables(*db));
   LISSOM_RETURN_IF_ERROR(db->Close());
-  for (const LiveTable& table : tables) {
-    const std::string name = path + "/" + table.file_name;
-    LISSOM_RETURN_IF_ERROR(files->RenameFile(name + ".kept", name, {}));
+  for (const std::string& name : names) {
+    LISSOM_ASSIGN_OR_RETURN(const FileInfo info, files->GetFileInfo(name));
+    LISSOM_RETURN_IF_ERROR(info.type == FileInfo::Type::kAbsent
+                               ? files->RenameFile(name + ".kept", name, {})
+                               : files->RemoveFile(name + ".kept", {}));
   }
   return absl::OkStatus();
 }
