@@ -97,7 +97,7 @@ PlanSearch CompactionScheduler::BeginSearch(const VersionPtr& version,
   search.may_split =
       MaySplit(conditions) &&
       (split_waiters_ > 0 || (MayRun(conditions) && !search.Level0IsLong()));
-  search.may_trim = conditions.now >= trim_at_;
+  search.may_trim = conditions.now >= trim_timer_.MayRunAt();
   return search;
 }
 
@@ -115,7 +115,7 @@ std::shared_ptr<ManualCompaction> CompactionScheduler::RequestOf(
 }
 
 bool CompactionScheduler::MaySplit(const Conditions& conditions) const {
-  return conditions.now >= std::max(split_at_, RetryAt().value_or(split_at_));
+  return conditions.now >= std::max(split_timer_.MayRunAt(), timer_.MayRunAt());
 }
 
 uint64_t CompactionScheduler::running_budget() const {
@@ -172,19 +172,17 @@ Claims CompactionScheduler::AllClaims() const {
 
 bool CompactionScheduler::MayRun(const Conditions& conditions) const {
   return !options_.disable_auto_compactions &&
-         (failures_in_a_row_ == 0 || conditions.now >= retry_at_);
+         conditions.now >= timer_.MayRunAt();
 }
 
 std::optional<absl::Duration> CompactionScheduler::RetryAt() const {
-  if (failures_in_a_row_ == 0) return std::nullopt;
-  return retry_at_;
+  if (timer_.failures() == 0) return std::nullopt;
+  return timer_.MayRunAt();
 }
 
 void CompactionScheduler::NoteSpace() {
-  if (absl::IsResourceExhausted(error_)) failures_in_a_row_ = 0;
-  if (std::exchange(waits_to_trim_, false)) {
-    trim_at_ = -absl::InfiniteDuration();
-  }
+  if (absl::IsResourceExhausted(error_)) timer_.Succeeded();
+  if (std::exchange(waits_to_trim_, false)) trim_timer_.Succeeded();
 }
 
 // --- Ended plans -------------------------------------------------------------
@@ -230,22 +228,23 @@ void CompactionScheduler::Finished(const CompactionPlan& plan,
   }
   if (plan.kind == CompactionPlan::Kind::kTrim) {
     waits_to_trim_ &= TrimObstacleOf(status) == TrimObstacle::kWaitsForFiles;
-    if (waits_to_trim_) trim_at_ = now + absl::Seconds(1);
+    if (waits_to_trim_) trim_timer_.Failed(now + absl::Seconds(1));
     if (TrimObstacleOf(status) == TrimObstacle::kLasts)
-      trim_at_ = now + absl::Minutes(10);
+      trim_timer_.Failed(now + absl::Minutes(10));
   }
   if (is_full && !plan.splits) {
     largest_budget_ = plan.budget / 2;
-  } else if (is_full && ++failed_splits_ >= kQuickSplits) {
-    split_at_ =
-        now + absl::Minutes(1 << std::min(failed_splits_ - kQuickSplits, 6));
+  } else if (is_full) {
+    const int doublings = split_timer_.failures() + 1 - kQuickSplits;
+    split_timer_.Failed(
+        doublings < 0 ? now : now + absl::Minutes(1 << std::min(doublings, 6)));
   }
   if (status.ok()) {
-    if (plan.splits) failed_splits_ = 0;
+    if (plan.splits) split_timer_.Succeeded();
     // If a plan began before the last failure, its success does not show that
     // the cause of the failure is gone.
     if (!plan.measures() && plan.id > last_id_at_failure_) {
-      failures_in_a_row_ = 0;
+      timer_.Succeeded();
       largest_budget_ = std::max(largest_budget_, 2 * largest_budget_);
       error_ = absl::OkStatus();
     }
@@ -273,9 +272,8 @@ void CompactionScheduler::NoteFailure(const absl::Status& status,
       (file->type == FileType::kTable || file->type == FileType::kBlob) &&
       state_.quarantined.insert(file->number).second;
   if (!has_quarantined) {
-    retry_at_ =
-        now + absl::Seconds(1 << std::min(failures_in_a_row_, max_doublings));
-    ++failures_in_a_row_;
+    timer_.Failed(
+        now + absl::Seconds(1 << std::min(timer_.failures(), max_doublings)));
   }
   detail.severity = Severity::kJob;
   error_ = WithDetail(status, detail);

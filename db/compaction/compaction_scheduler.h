@@ -46,6 +46,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "db/compaction/retry_timer.h"
 #include "db/compaction/rules.h"
 #include "lissom/options.h"
 #include "lissom/status.h"
@@ -91,7 +92,8 @@ class CompactionScheduler {
   // Has the split of a huge table found the disk full, and is it tried again
   // within seconds?
   bool retries_split() const {
-    return failed_splits_ > 0 && failed_splits_ < kQuickSplits &&
+    return split_timer_.failures() > 0 &&
+           split_timer_.failures() < kQuickSplits &&
            absl::IsResourceExhausted(error_) &&
            !options_.disable_auto_compactions;
   }
@@ -196,17 +198,15 @@ class CompactionScheduler {
   std::vector<std::shared_ptr<ManualCompaction>> requests_;  // Not done.
   bool waits_for_space_ = false;
   bool waits_to_trim_ = false;  // Also while a trim runs, until NoteSpace.
-  int failures_in_a_row_ = 0;
-  uint64_t failures_ = 0;  // In total.
+  uint64_t failures_ = 0;       // In total.
   uint64_t last_id_at_failure_ = 0;
   // Max budget of the next plans. It is reduced after a plan found the disk
   // full.
   uint64_t largest_budget_ = UINT64_MAX;
-  int failed_splits_ = 0;  // In a row.
   int split_waiters_ = 0;
-  absl::Duration split_at_ = -absl::InfiniteDuration();
-  absl::Duration trim_at_ = -absl::InfiniteDuration();
-  absl::Duration retry_at_ = absl::ZeroDuration();
+  RetryTimer timer_;  // For all automatic compactions.
+  RetryTimer split_timer_;
+  RetryTimer trim_timer_;
   absl::Status error_;
 };
 
