@@ -408,7 +408,7 @@ absl::Status Backpressure::Admit(const WriteOptions& options,
       !deps_.space.IsOverLimit(bytes)) {
     return absl::OkStatus();
   }
-  const FamilyShares shares = SharesOf(request, !options.frees_space);
+  FamilyShares shares = SharesOf(request, !options.frees_space);
   const bool has_put = std::ranges::any_of(shares, &FamilyShare::has_put);
   const DiskAllowance::Write disk = {
       .bytes = bytes, .has_put = has_put, .pending = pending};
@@ -423,20 +423,26 @@ absl::Status Backpressure::Admit(const WriteOptions& options,
                                 .disk = has_put && !fits ? &disk : nullptr}));
   // In the error state, the queue rejects the write.
   if (!is_throttled() || !deps_.writes.latched().ok()) return absl::OkStatus();
-  const absl::Duration now = deps_.options.clock->Monotonic();
-  LISSOM_ASSIGN_OR_RETURN(
-      const Slowdown::Delay delay,
-      slowdown_.Charge(shares, low_pri, wait_limit.no_slowdown, now));
+  absl::Duration now = deps_.options.clock->Monotonic();
   // The other half of a timeout is for the queue.
-  const absl::Duration time =
-      std::min(delay.time, (wait_limit.deadline - now) / 2);
-  if (time <= absl::ZeroDuration() || wait_limit.no_slowdown)
-    return absl::OkStatus();
-  deps_.state.PauseUntil(now + time, [&]() LISSOM_DB_LOCKED {
-    return deps_.state.closing() || !deps_.writes.latched().ok() ||
-           slowdown_.IsOver(delay, low_pri, now);
-  });
-  CountStall(delay.cause, now);
+  const absl::Duration end = now + (wait_limit.deadline - now) / 2;
+  const auto is_ended = [&]() LISSOM_DB_LOCKED {
+    return deps_.state.closing() || !deps_.writes.latched().ok();
+  };
+  do {
+    LISSOM_ASSIGN_OR_RETURN(
+        const Slowdown::Delay delay,
+        slowdown_.Charge(shares, low_pri, wait_limit.no_slowdown, now));
+    if (wait_limit.no_slowdown || now >= end) break;
+    shares.assign(delay.unpaid.begin(), delay.unpaid.end());
+    if (delay.time <= absl::ZeroDuration()) continue;
+    deps_.state.PauseUntil(
+        std::min(now + delay.time, end), [&]() LISSOM_DB_LOCKED {
+          return is_ended() || slowdown_.IsOver(delay, low_pri, now);
+        });
+    CountStall(delay.cause, now);
+    now = deps_.options.clock->Monotonic();
+  } while (!shares.empty() && !is_ended());
   return absl::OkStatus();
 }
 

@@ -1,6 +1,7 @@
 #include "db/control/slowdown.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace lissom {
 namespace {
@@ -73,6 +74,9 @@ std::optional<Slowdown::Rate> Slowdown::RateOf(Keyspace& keyspace, bool low_pri,
         now, pressure.garbage, keyspace.write_buffer_size());
     if (!lowest.has_value() || rate < lowest->bytes_per_second)
       lowest = {StallCause::kPendingCompaction, rate, lowest.has_value()};
+    // The parts of 50 writers fit into the Pacer's longest wait. The min size
+    // keeps writes going even if the collection hangs.
+    lowest->max_bytes = std::max(rate / 50, 65536.0);
   }
   return lowest;
 }
@@ -105,26 +109,32 @@ absl::StatusOr<Slowdown::Delay> Slowdown::Charge(
     const absl::Duration time = pacer.Admit(now, bytes, rate.bytes_per_second);
     if (time > longest.time) longest = {rate.cause, time, family};
   };
-  if (const std::optional<Rate> rate = RateNearSpaceLimit()) {
-    for (const FamilyShare& share : shares)
-      charge(space_pacer_, share.bytes, *rate, std::nullopt);
-  }
+  const std::optional<Rate> for_space = RateNearSpaceLimit();
+  std::vector<FamilyShare> unpaid;
   for (const FamilyShare& share : shares) {
     Keyspace* const keyspace = deps_.families.KeyspaceOf(share.family);
-    if (keyspace == nullptr) continue;
-    const auto rate = RateOf(*keyspace, low_pri, now, no_slowdown);
+    std::optional<Rate> rate;
+    if (keyspace != nullptr)
+      rate = RateOf(*keyspace, low_pri, now, no_slowdown);
+    size_t bytes = share.bytes;
+    if (rate.has_value() && static_cast<double>(bytes) > rate->max_bytes) {
+      bytes = static_cast<size_t>(rate->max_bytes);
+      unpaid.push_back({.family = share.family, .bytes = share.bytes - bytes});
+    }
+    if (for_space) charge(space_pacer_, bytes, *for_space, std::nullopt);
     if (!rate.has_value()) continue;
     FamilyThrottle& throttle = keyspace->throttle();
     Pacer& pacer = low_pri ? throttle.low_pri_pacer : throttle.pacer;
     // Near max_space_bytes, deletes must not be rejected, as they free space.
     if (no_slowdown &&
         deps_.state.throttle().cause() != StallCause::kSpaceLimit &&
-        (rate->is_near_stop ||
+        (rate->is_near_stop || bytes < share.bytes ||
          Pacer(pacer).Admit(now, 0, 1) > absl::ZeroDuration())) {
       return StalledError(rate->cause);
     }
-    charge(pacer, share.bytes, *rate, share.family);
+    charge(pacer, bytes, *rate, share.family);
   }
+  longest.unpaid = std::move(unpaid);
   return longest;
 }
 

@@ -11,7 +11,8 @@
 //
 // Garbage in blob files is reported as pending_compaction too. It never stops
 // writes, but limits them to a multiple of the rate at which it is collected
-// (db/compaction/blob_pressure.h).
+// (db/compaction/blob_pressure.h). As no stop backs that rate, a large write
+// pays for all its bytes, in parts between which other writes get their turn.
 //
 // Once level 0 has slowed writes down, they stay slow until no compaction is
 // due, because a fast writer would otherwise alternate between full speed and a
@@ -31,6 +32,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "db/control/memtable_budget.h"
@@ -51,7 +53,8 @@ class Slowdown {
   struct Delay {
     StallCause cause = StallCause::kSpaceLimit;
     absl::Duration time = absl::ZeroDuration();
-    std::optional<uint32_t> family = {};  // nullopt: it is for the space.
+    std::optional<uint32_t> family = {};   // nullopt: it is for the space.
+    std::vector<FamilyShare> unpaid = {};  // To be charged after this delay.
   };
 
   Slowdown(const DbDeps& deps, MemtableBudget& budget)
@@ -82,6 +85,7 @@ class Slowdown {
     StallCause cause = StallCause::kMemtables;
     double bytes_per_second = 0;
     bool is_near_stop = true;  // False: only garbage limits the writes.
+    double max_bytes = 1e18;   // One charge takes no more of a write.
   };
 
   // The rate for the writes to a column family. nullopt: there is no limit.

@@ -1,0 +1,72 @@
+// The limits on the garbage, the depth and the age of remains in blob files
+// also hold in unusual conditions.
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/time/time.h"
+#include "db/bindings.h"
+#include "gtest/gtest.h"
+#include "lissom/compaction_filter.h"
+#include "lissom/db.h"
+#include "lissom/repair.h"
+#include "tests/engine/automatic_blob_fixture.h"
+#include "tests/support/expect_ok.h"
+#include "util/threads/sync_point.h"
+
+namespace lissom::automatic_blob::limits_test {
+namespace {
+
+constexpr absl::Duration kDay = absl::Hours(24);
+
+class BlobLimitsTest : public AutomaticBlobTest {
+ protected:
+  // A table from the time 0 has no age.
+  BlobLimitsTest() { clock_->Advance(100 * kDay); }
+
+  void Pass(absl::Duration time) {
+    clock_->Advance(time);
+    RunJobs();
+    ASSERT_OK(db_->WaitForIdle());
+  }
+};
+
+// The batches are written while the collection waits for its thread.
+TEST_F(BlobLimitsTest, ALargeBatchPaysForAllItsBytesWhileGarbageIsCollected) {
+  constexpr int kFiles = 16;
+  constexpr size_t kBytes = 768 << 10;
+  options_.write_buffer_size = kMiB;
+  CompactEagerly();
+  LoadInterleaved(kFiles);
+  for (int i = 0; i < kFiles * kKeys; ++i) {
+    if (i / kFiles % 4 != 0) Delete(i);
+  }
+  bool has_written = false;
+  SyncPoints::Set("CompactionManager:BeforePick", [&] {
+    if (has_written || db_->GetMetrics().delayed_write_rate == 0) return;
+    has_written = true;
+    clock_->Advance(absl::Seconds(1));
+    ASSERT_LT(db_->GetMetrics().delayed_write_rate, kBytes);
+    EXPECT_EQ(
+        db_->Put({.no_slowdown = true}, "a", std::string(kBytes, 'a')).code(),
+        absl::StatusCode::kUnavailable);
+    absl::Duration start = clock_->Monotonic();
+    Put(0, 1, kBytes / 4, {.timeout = absl::Milliseconds(100)});
+    EXPECT_EQ(clock_->Monotonic() - start, absl::Milliseconds(50));
+    start = clock_->Monotonic();
+    Put(0, 1, kBytes);
+    EXPECT_GT(clock_->Monotonic() - start, absl::Seconds(1));
+    EXPECT_LT(clock_->Monotonic() - start, absl::Seconds(2));
+  });
+  Settle();
+  SyncPoints::ClearAll();
+  EXPECT_TRUE(has_written);
+  ExpectIntact();
+}
+
+}  // namespace
+}  // namespace lissom::automatic_blob::limits_test
