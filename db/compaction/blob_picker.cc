@@ -14,6 +14,7 @@
 // without dead bytes, or takes a table out of level 0.
 #include <algorithm>
 #include <cstddef>
+#include <map>
 #include <set>
 #include <span>
 #include <utility>
@@ -226,13 +227,23 @@ void MergeBlobFiles(const PlanSearch& search, CompactionPlan& plan) {
   // a file of any size.
   if (plan.kind != CompactionPlan::Kind::kMerge || plan.output_level == 0 ||
       plan.reason == kReads || plan.reason == kTombstones ||
-      !search.conditions.allows_shortcuts || plan.has_little_space) {
+      !search.conditions.allows_shortcuts) {
     return;
   }
+  // Such a table takes so much memory that it does not wait for ample space.
+  const bool is_too_deep =
+      search.space.shortage < 1 &&
+      std::ranges::any_of(
+          plan.tables(),
+          [](const auto& table) {
+            return table->meta().blob_files.size() > 4 * MaxBlobDepth();
+          });
+  if (plan.has_little_space && !is_too_deep) return;
   const bool takes_all = KeepsValuesInTables(search.options());
   const uint64_t small_bytes =
       search.options().target_file_size_base / PlanMaker::kSmallPartOfTarget;
   std::set<uint64_t> files;
+  std::map<uint64_t, uint64_t> used_bytes;  // By file.
   for (const auto& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
     // Large files count half, because their merge takes long.
@@ -241,19 +252,30 @@ void MergeBlobFiles(const PlanSearch& search, CompactionPlan& plan) {
       halves += use.file.size <= small_bytes ? 2 : 1;
     const bool is_deep = halves > 2 * MaxBlobDepth();
     for (const BlobUse& use : meta.blob_files) {
+      if (is_too_deep) used_bytes[use.file.number] += use.bytes;
       if (takes_all || (is_deep && IsSmallFor(meta, use)) ||
           (plan.reason == kSmallTables && use.file.size <= small_bytes)) {
         files.insert(use.file.number);
       }
     }
   }
+  const uint64_t limit = search.space.target_budget / 2;
+  if (is_too_deep) {  // It takes the smallest files that fit.
+    std::vector<uint64_t> by_size(files.begin(), files.end());
+    std::ranges::sort(by_size, {}, [&](uint64_t n) { return used_bytes[n]; });
+    uint64_t bytes = BytesNeeded(plan);
+    for (const uint64_t file : by_size) {
+      bytes += used_bytes[file];
+      if (bytes > limit) files.erase(file);
+    }
+  }
   if (files.empty()) return;
   CompactionPlan merging = WithEmptied(search, plan, std::move(files));
   merging.budget = BytesNeeded(merging);
-  // What is left must suffice for the garbage collection that finishes it.
-  if (merging.budget <= search.space.target_budget / 2 &&
-      merging.budget + search.conditions.left_by_reads <=
-          search.space.max_budget) {
+  // What is left should suffice for the garbage collection that finishes it.
+  if (merging.budget <= limit &&
+      (is_too_deep || merging.budget + search.conditions.left_by_reads <=
+                          search.space.max_budget)) {
     plan = std::move(merging);
   }
 }

@@ -68,5 +68,26 @@ TEST_F(BlobLimitsTest, ALargeBatchPaysForAllItsBytesWhileGarbageIsCollected) {
   ExpectIntact();
 }
 
+TEST_F(BlobLimitsTest, TheDepthHasALimitOnADiskThatIsMostlyFull) {
+  constexpr int kFiles = 160;
+  options_.write_buffer_size = 256 << 10;
+  options_.min_blob_size = 1000;
+  Create();
+  for (int file = 0; file < kFiles; ++file) {
+    for (int i = 0; i < 16; ++i) Put(i * kFiles + file, 1);
+    Settle();
+  }
+  disk_->set_capacity(disk_->used() + db_->GetMetrics().blob_file_bytes / 2);
+  CompactEagerly();
+  Reopen();
+  for (int flush = 0; flush < 4; ++flush) {
+    for (int i = 0; i < 16; ++i) Put(i * kFiles + flush, 1, 10);
+    Settle();
+  }
+  EXPECT_LE(Depth(), 128u);
+  EXPECT_EQ(db_->GetMetrics().background_errors, 0u);
+  ExpectIntact();
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
