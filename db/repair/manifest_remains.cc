@@ -20,6 +20,7 @@ struct EditPrefix {
   uint64_t bytes = 0;
   std::map<uint64_t, VersionEdit::NewTable> tables;
   std::set<uint64_t> removed;
+  BlobDeletions blob_deletions;
 };
 
 // kDataLoss: it has stopped before the end of the file.
@@ -46,6 +47,10 @@ absl::Status ReadEditPrefix(FileSystem& files, const std::string& directory,
     for (const VersionEdit::NewTable& entry : edit.added) {
       sum.tables[entry.table.number] = entry;
       sum.removed.erase(entry.table.number);  // It has only moved.
+    }
+    for (const auto& [file, time] : edit.blob_deletions) {
+      auto& known = sum.blob_deletions.try_emplace(file, time).first->second;
+      known = std::min(known, time);
     }
     sum.bytes = reader->offset();
   }
@@ -79,6 +84,7 @@ absl::StatusOr<ManifestRemains> ReadManifestRemains(
     if (!sum.numbers.complete()) continue;
     remains.has_state = true;
     remains.state = sum.numbers.ToState();
+    remains.state.blob_deletions = std::move(sum.blob_deletions);
     remains.removed = std::move(sum.removed);
     for (auto& [table, entry] : sum.tables) {
       if (sum.numbers.WasDropped(entry.table.family)) {

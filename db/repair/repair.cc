@@ -514,7 +514,17 @@ class Repairer {
     for (const SavedTable& table : tables_) {
       state.tables.push_back({.level = table.level, .table = table.meta});
     }
-    return VersionsOf(state, job_.sources()).status();
+    LISSOM_ASSIGN_OR_RETURN(const FamilyVersions trees,
+                            VersionsOf(state, job_.sources()));
+    // What was lost or merged may have deleted the remains of any blob file.
+    const uint64_t now = SecondsOf(job_.options().clock->Now());
+    for (const auto& [family, tree] : trees) {
+      for (const BlobSet::Entry& file : tree->blobs().files()) {
+        if (file.may_have_remains())
+          state.blob_deletions.try_emplace(file.number, now == 0 ? 1 : now);
+      }
+    }
+    return absl::OkStatus();
   }
 
   // Those without levels, and those whose operands may apply to a lost value.

@@ -89,5 +89,30 @@ TEST_F(BlobLimitsTest, TheDepthHasALimitOnADiskThatIsMostlyFull) {
   ExpectIntact();
 }
 
+TEST_F(BlobLimitsTest, ARepairKeepsThePendingErasures) {
+  for (const bool keeps_manifest : {true, false}) {
+    SCOPED_TRACE(keeps_manifest);
+    CompactEagerly();
+    LoadInterleaved(4);
+    const std::string value = model_.at(Key(7));
+    Delete(7);
+    Settle();
+    Pass(20 * kDay);
+    db_.reset();
+    ASSERT_OK(memory_->SetBytes("/db/CURRENT", "corrupt"));
+    for (const std::string& path : memory_->Files()) {
+      if (!keeps_manifest && path.contains("MANIFEST"))
+        ASSERT_OK(memory_->RemoveFile(path, {}));
+    }
+    ASSERT_OK(DB::Repair(options_, "/db"));
+    Reopen();
+    ASSERT_TRUE(IsOnDisk(value));
+    Pass((keeps_manifest ? 11 : 31) * kDay);
+    // The directory `lost` has no blob file, because the repair has used all.
+    EXPECT_FALSE(IsOnDisk(value));
+    EXPECT_TRUE(ContentOf(*db_) == model_);
+  }
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
