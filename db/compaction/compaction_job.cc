@@ -398,12 +398,30 @@ class Merge {
     options.step_notes = [this](const EndLimit& end) { return NotesFor(end); };
     state.output = std::make_unique<TableOutput>(deps_, std::move(options));
     LISSOM_RETURN_IF_ERROR(FeedPart(part, filter, *state.output, state.result));
+    LISSOM_RETURN_IF_ERROR(NoteDeletedRanges(ranges, state.result));
     if (guard.has_failed && input_.log != nullptr) {
       LogQuietly(*input_.log, LogLevel::kWarning,
                  "a compaction filter was ignored after an error of its read");
     }
     return is_last || state.result.early_end.has_value() ? absl::OkStatus()
                                                          : state.FinishTables();
+  }
+
+  // A blob file may have remains of keys that no table has any longer.
+  absl::Status NoteDeletedRanges(const RangeDeleteStream::Options& ranges,
+                                 OutputResult& result) const {
+    if (plan_.version->blobs().empty()) return absl::OkStatus();
+    const KeyOrder& order = deps_.source.order;
+    const auto stream = NewInputRangeDeletes(plan_, ranges);
+    if (stream == nullptr) return absl::OkStatus();
+    while (stream->Valid()) {
+      const std::string first(stream->key());
+      if (result.early_end && order.CompareUser(first, *result.early_end) >= 0)
+        break;
+      if (stream->Newest(first, kMaxSequence) != 0 && stream->Valid())
+        result.deleted.Add(order, first, stream->key());
+    }
+    return stream->status();
   }
 
   // A cancelled part has until the next call to end the step, unless it has

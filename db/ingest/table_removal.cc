@@ -81,13 +81,27 @@ absl::Status RemoveAsLeader(const DbDeps& deps, const Family& family,
     }
     if (edit.removed.empty()) return absl::OkStatus();
     const std::shared_ptr<const Version> version = keyspace.version();
+    const KeyOrder& order = keyspace.order();
+    BlobRemains deleted;
+    uint64_t oldest = std::max<uint64_t>(now, 1);  // See BlobDeletions.
     for (const auto& level : version->summaries()) {
       for (const auto& table : level->tables) {
-        if (claims.tables.contains(table->meta().number))
-          AddRemainsOf(keyspace.order(), table->meta(), edit.blob_remains);
+        const TableMetadata& meta = table->meta();
+        if (!claims.tables.contains(meta.number)) continue;
+        AddRemainsOf(order, meta, edit.blob_remains);
+        deleted.Add(order, meta.smallest.user_key, meta.largest.user_key);
+        oldest = std::min(oldest, meta.DeletionTime());
       }
     }
     for (auto& [file, remains] : edit.blob_remains) remains.time = now;
+    // The removal deletes these keys, so their values are erased in time.
+    for (const BlobSet::Entry& file : version->blobs().files()) {
+      if (oldest < file.deletion_time &&
+          (edit.blob_remains.contains(file.number) ||
+           (file.remains && file.remains->Overlaps(order, deleted)))) {
+        edit.blob_deletions[file.number] = oldest;
+      }
+    }
     claims.leaving = claims.tables;
     keyspace.compactions().SetIngestionClaims(std::move(claims));
   }

@@ -114,5 +114,56 @@ TEST_F(BlobLimitsTest, ARepairKeepsThePendingErasures) {
   }
 }
 
+TEST_F(BlobLimitsTest, TheValuesOfRemovedTablesAreErased) {
+  UseSmallTables();
+  CompactEagerly();
+  LoadInterleaved(20);
+  const std::string value = model_.at(Key(0));
+  for (const LiveTable& table : db_->GetLiveTables().value()) {
+    if (table.smallest_key != Key(0)) continue;
+    ASSERT_OK(bindings::RemoveTables(*db_, db_->DefaultColumnFamily(),
+                                     {std::stoull(table.file_name)}));
+  }
+  Settle();
+  ASSERT_FALSE(ContentOf(*db_).contains(Key(0)));
+  ASSERT_TRUE(IsOnDisk(value));
+  Pass(31 * kDay);
+  EXPECT_FALSE(IsOnDisk(value));
+}
+
+class RemovesKey7 final : public CompactionFilterFactory {
+  struct Remover final : CompactionFilter {
+    Decision Filter(std::string_view key, std::string_view /*value*/,
+                    std::string* /*new_value*/) override {
+      return key == Key(7) ? Decision::kRemove : Decision::kKeep;
+    }
+  };
+
+ public:
+  std::unique_ptr<CompactionFilter> Create(
+      const CompactionFilter::Context& /*context*/) override {
+    return std::make_unique<Remover>();
+  }
+};
+
+TEST_F(BlobLimitsTest, ARangeDeleteErasesAValueWhoseKeyIsInNoTable) {
+  options_.min_blob_size = 1000;
+  options_.compaction_filter_factory = std::make_shared<RemovesKey7>();
+  CompactEagerly();
+  LoadInterleaved(4);
+  options_.compaction_filter_factory = nullptr;
+  Reopen();
+  const std::string value = model_.at(Key(7));
+  ASSERT_FALSE(ContentOf(*db_).contains(Key(7)));
+  ASSERT_OK(db_->DeleteRange({}, Key(8) + "a", Key(8) + "b"));
+  Settle();
+  Pass(31 * kDay);
+  ASSERT_TRUE(IsOnDisk(value));
+  ASSERT_OK(db_->DeleteRange({}, Key(6) + "a", Key(8)));
+  Settle();
+  Pass(31 * kDay);
+  EXPECT_FALSE(IsOnDisk(value));
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
