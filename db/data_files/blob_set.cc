@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -10,30 +11,42 @@
 namespace lissom {
 namespace {
 
-std::vector<BlobUse> SortedUsesOf(BlobSet::Tables tables) {
-  std::vector<BlobUse> uses;
+struct Use : BlobUse {
+  uint64_t creation_time = 0;  // Of its table.
+};
+
+// The uses of one file begin with the oldest table whose time is known.
+std::vector<Use> SortedUsesOf(BlobSet::Tables tables) {
+  std::vector<Use> uses;
   for (const TableMetadata* table : tables) {
-    uses.insert(uses.end(), table->blob_files.begin(), table->blob_files.end());
+    for (const BlobUse& use : table->blob_files)
+      uses.push_back({use, table->creation_time});
   }
-  std::ranges::sort(uses, [](const BlobUse& a, const BlobUse& b) {
-    return a.file.number < b.file.number;
+  std::ranges::sort(uses, {}, [](const Use& use) {
+    return std::tuple(use.file.number, use.creation_time == 0,
+                      use.creation_time);
   });
   return uses;
 }
 
 // If nothing says where the remains are, as in the files of release 0.8.0, they
-// may be anywhere. A file that must be erased at once keeps no ranges either,
-// because their keys must leave the manifest before the file is gone.
+// may be anywhere, and are as old as the oldest table of the file. A file that
+// must be erased at once keeps no ranges either, because their keys must leave
+// the manifest before the file is gone.
 void UpdateRemains(const TableSource& source, const RemainsByFile* all,
-                   BlobSet::Entry& entry) {
+                   std::span<const Use> uses, BlobSet::Entry& entry) {
   if (!entry.may_have_remains()) return entry.remains.reset();
   const bool has_more = all != nullptr && all->contains(entry.number);
   if (!has_more && entry.remains != nullptr && entry.deletion_time != 0) return;
   BlobRemains remains = entry.remains ? *entry.remains : BlobRemains();
   if (has_more) remains.Add(source.order, all->at(entry.number));
-  if (entry.deletion_time == 0 ||
-      (remains.ranges.empty() && !remains.is_anywhere)) {
+  if (entry.deletion_time == 0) {
     remains = {.time = 0, .is_anywhere = true};
+  } else if (remains.ranges.empty() && !remains.is_anywhere) {
+    const auto use = std::ranges::partition_point(
+        uses, [&](const Use& each) { return each.file.number < entry.number; });
+    const bool is_known = use != uses.end() && use->file.number == entry.number;
+    remains = {.time = is_known ? use->creation_time : 0, .is_anywhere = true};
   }
   // Their memory counts towards the cache, like the other metadata.
   size_t bytes = sizeof remains;
@@ -57,7 +70,8 @@ absl::StatusOr<BlobSet> BlobSet::With(
   BlobSet next;
   next.files_.reserve(files_.size());
   auto old = files_.begin();
-  for (const BlobUse& use : SortedUsesOf(added)) {
+  const std::vector<Use> begun = SortedUsesOf(added);
+  for (const Use& use : begun) {
     const uint64_t number = use.file.number;
     for (; old != files_.end() && old->number <= number; ++old) {
       next.files_.push_back(*old);
@@ -74,7 +88,7 @@ absl::StatusOr<BlobSet> BlobSet::With(
     next.files_.back().live_bytes += use.bytes;
   }
   next.files_.insert(next.files_.end(), old, files_.end());
-  const std::vector<BlobUse> ended = SortedUsesOf(removed);
+  const std::vector<Use> ended = SortedUsesOf(removed);
   auto use = ended.begin();
   for (Entry& entry : next.files_) {
     for (; use != ended.end() && use->file.number == entry.number; ++use) {
@@ -85,7 +99,7 @@ absl::StatusOr<BlobSet> BlobSet::With(
     if (deletions != nullptr && deletions->contains(entry.number))
       time = std::min(time, deletions->at(entry.number));
     next.oldest_deletion_ = std::min(next.oldest_deletion_, time);
-    UpdateRemains(*source, remains, entry);
+    UpdateRemains(*source, remains, begun, entry);
     if (entry.remains != nullptr)
       next.oldest_remains_ =
           std::min(next.oldest_remains_, entry.remains->time);

@@ -165,5 +165,34 @@ TEST_F(BlobLimitsTest, ARangeDeleteErasesAValueWhoseKeyIsInNoTable) {
   EXPECT_FALSE(IsOnDisk(value));
 }
 
+// After a repair the remains are unknown, as in the files of release 0.8.0.
+TEST_F(BlobLimitsTest, UnknownRemainsAreAsOldAsTheTablesOfTheirFile) {
+  options_.ttl = 10 * kDay;
+  CompactEagerly();
+  LoadInterleaved(4);
+  const std::string value = model_.at(Key(7));
+  Put(7, 1, 10);
+  Settle();
+  Pass(4 * kDay);
+  // The repair has nothing to do but to drop this table.
+  options_.disable_auto_compactions = true;
+  Reopen();
+  ASSERT_OK(db_->Put({}, "z", "z"));
+  Settle();
+  for (const LiveTable& table : db_->GetLiveTables().value()) {
+    if (table.smallest_key == "z")
+      ASSERT_OK(memory_->SetBytes("/db/" + table.file_name, "corrupt"));
+  }
+  db_.reset();
+  ASSERT_TRUE(DB::Repair(options_, "/db").value().repaired);
+  CompactEagerly();
+  Reopen();
+  Pass(5 * kDay);
+  EXPECT_TRUE(IsOnDisk(value));
+  Pass(2 * kDay);
+  EXPECT_FALSE(IsOnDisk(value));
+  EXPECT_TRUE(ContentOf(*db_) == model_);
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
