@@ -183,23 +183,9 @@ std::vector<uint64_t> FilesToErase(const PlanSearch& search) {
   return DeadestFiles(search, /*least_ratio=*/-1, /*ample_ratio=*/-1, kept);
 }
 
-}  // namespace
-
-absl::Time BlobErasureDueAt(const ColumnFamilyOptions& options,
-                            const BlobSet& blobs) {
-  return RemainsDueAt(options, blobs.oldest_deletion(), blobs.oldest_remains());
-}
-
-bool IsBlobGarbageUrgent(const PlanSearch& search) {
-  return DeadRatio(search.version()) > 0.3 / 0.7;
-}
-
-MaybePlan CollectBlobGarbage(const PlanSearch& search) {
+MaybePlan PlanToEmpty(const PlanSearch& search, CompactionPlan::Reason reason,
+                      const std::vector<uint64_t>& files) {
   const Version& version = search.version();
-  using enum CompactionPlan::Reason;
-  std::vector<uint64_t> files = FilesToErase(search);
-  const auto reason = files.empty() ? kBlobGarbage : kErasure;
-  if (files.empty()) files = FilesWithGarbage(search);
   // Take a table of the first file, so that this one is freed first.
   std::set<uint64_t> tried;
   for (const uint64_t file : files) {
@@ -216,6 +202,30 @@ MaybePlan CollectBlobGarbage(const PlanSearch& search) {
         if (MaybePlan fitting = FitPlan(*plan, search.space)) return fitting;
       }
     }
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+absl::Time BlobErasureDueAt(const ColumnFamilyOptions& options,
+                            const BlobSet& blobs) {
+  return RemainsDueAt(options, blobs.oldest_deletion(), blobs.oldest_remains());
+}
+
+bool IsBlobGarbageUrgent(const PlanSearch& search) {
+  return DeadRatio(search.version()) > 0.3 / 0.7;
+}
+
+MaybePlan CollectBlobGarbage(const PlanSearch& search) {
+  using enum CompactionPlan::Reason;
+  // Urgent garbage comes first, because an erasure may free next to nothing.
+  const bool is_urgent = IsBlobGarbageUrgent(search);
+  for (const bool erases : {!is_urgent, is_urgent}) {
+    MaybePlan plan =
+        erases ? PlanToEmpty(search, kErasure, FilesToErase(search))
+               : PlanToEmpty(search, kBlobGarbage, FilesWithGarbage(search));
+    if (plan.has_value()) return plan;
   }
   return std::nullopt;
 }

@@ -194,5 +194,38 @@ TEST_F(BlobLimitsTest, UnknownRemainsAreAsOldAsTheTablesOfTheirFile) {
   EXPECT_TRUE(ContentOf(*db_) == model_);
 }
 
+TEST_F(BlobLimitsTest, UrgentGarbageIsCollectedBeforeErasures) {
+  CompactEagerly();
+  UseSmallTables();
+  Create();
+  for (int file = 0; file < 4; ++file) {
+    Put(file * kKeys);
+    Settle();
+  }
+  const std::string erased = model_.at(Key(7));
+  const std::string garbage = model_.at(Key(kKeys + 1));
+  Delete(7);
+  Settle();
+  // The erasure becomes due when the overwrites have left their garbage.
+  bool is_due = false;
+  bool was_collected_first = false;
+  SyncPoints::Set("CompactionManager:BeforePick", [&] {
+    if (db_->GetMetrics().dead_blob_bytes > 2 * kKeys * kValueBytes &&
+        !std::exchange(is_due, true)) {
+      clock_->Advance(31 * kDay);
+    }
+    was_collected_first |= is_due && IsOnDisk(erased) && !IsOnDisk(garbage);
+  });
+  for (int i = kKeys; i < 4 * kKeys; ++i) {
+    if (i % 10 != 0) Put(i, 1, 10);
+  }
+  Settle();
+  SyncPoints::ClearAll();
+  EXPECT_TRUE(is_due);
+  EXPECT_TRUE(was_collected_first);
+  EXPECT_FALSE(IsOnDisk(erased));
+  ExpectIntact();
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
