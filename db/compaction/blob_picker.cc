@@ -319,7 +319,7 @@ std::vector<uint64_t> BlobFilesOfRange(const Version& version,
     for (const auto& table : version.Overlapping(n, begin, end)) {
       for (const BlobUse& use : table->meta().blob_files) {
         if (KeepsValuesInTables(options) ||
-            (Separates(options) && !use.file.is_automatic())) {
+            Separates(options) != use.file.is_automatic()) {
           files.insert(use.file.number);
         }
       }

@@ -227,5 +227,20 @@ TEST_F(BlobLimitsTest, UrgentGarbageIsCollectedBeforeErasures) {
   ExpectIntact();
 }
 
+TEST_F(BlobLimitsTest, CompactRangeAppliesAnExplicitSizeToAutomaticFiles) {
+  for (const bool is_raised : {true, false}) {
+    LoadInterleaved(4);
+    ASSERT_OK(db_->CompactRange({}, std::nullopt, std::nullopt));
+    ASSERT_GT(AutomaticFiles(), 0u);
+    ASSERT_OK(
+        db_->SetOptions({{"min_blob_size", is_raised ? "65536" : "2000"}}));
+    ASSERT_OK(db_->CompactRange({.rewrite_last_level = true}, std::nullopt,
+                                std::nullopt));
+    EXPECT_EQ(AutomaticFiles(), 0u);
+    EXPECT_EQ(db_->GetMetrics().blob_files == 0, is_raised);
+    ExpectIntact();
+  }
+}
+
 }  // namespace
 }  // namespace lissom::automatic_blob::limits_test
