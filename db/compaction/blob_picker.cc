@@ -220,7 +220,11 @@ bool IsBlobGarbageUrgent(const PlanSearch& search) {
 MaybePlan CollectBlobGarbage(const PlanSearch& search) {
   using enum CompactionPlan::Reason;
   // Urgent garbage comes first, because an erasure may free next to nothing.
-  const bool is_urgent = IsBlobGarbageUrgent(search);
+  // But overwrites can keep it urgent forever, so an erasure waits only a day.
+  const bool is_urgent =
+      IsBlobGarbageUrgent(search) &&
+      BlobErasureDueAt(search.options(), search.version().blobs()) >
+          search.conditions.wall - absl::Hours(24);
   for (const bool erases : {!is_urgent, is_urgent}) {
     MaybePlan plan =
         erases ? PlanToEmpty(search, kErasure, FilesToErase(search))

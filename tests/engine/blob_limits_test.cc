@@ -194,7 +194,12 @@ TEST_F(BlobLimitsTest, UnknownRemainsAreAsOldAsTheTablesOfTheirFile) {
   EXPECT_TRUE(ContentOf(*db_) == model_);
 }
 
-TEST_F(BlobLimitsTest, UrgentGarbageIsCollectedBeforeErasures) {
+// The parameter is the number of hours by which the erasure is overdue.
+class OverdueErasureTest : public BlobLimitsTest,
+                           public testing::WithParamInterface<int> {};
+INSTANTIATE_TEST_SUITE_P(Hours, OverdueErasureTest, testing::Values(1, 48));
+
+TEST_P(OverdueErasureTest, WaitsForUrgentGarbageForAtMostADay) {
   CompactEagerly();
   UseSmallTables();
   Create();
@@ -212,7 +217,7 @@ TEST_F(BlobLimitsTest, UrgentGarbageIsCollectedBeforeErasures) {
   SyncPoints::Set("CompactionManager:BeforePick", [&] {
     if (db_->GetMetrics().dead_blob_bytes > 2 * kKeys * kValueBytes &&
         !std::exchange(is_due, true)) {
-      clock_->Advance(31 * kDay);
+      clock_->Advance(30 * kDay + absl::Hours(GetParam()));
     }
     was_collected_first |= is_due && IsOnDisk(erased) && !IsOnDisk(garbage);
   });
@@ -222,7 +227,7 @@ TEST_F(BlobLimitsTest, UrgentGarbageIsCollectedBeforeErasures) {
   Settle();
   SyncPoints::ClearAll();
   EXPECT_TRUE(is_due);
-  EXPECT_TRUE(was_collected_first);
+  EXPECT_EQ(was_collected_first, GetParam() < 24);
   EXPECT_FALSE(IsOnDisk(erased));
   ExpectIntact();
 }
