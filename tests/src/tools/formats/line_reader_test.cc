@@ -34,7 +34,8 @@ TEST(Text, AnySpellingOfAFileIsRead) {
   };
   for (const auto& [name, text] : files) {
     SCOPED_TRACE(name);
-    const RecordFormat format = FormatOf(name);
+    RecordFormat format = FormatOf(name);
+    if (format.name == "tsv") format.header_line = 0;
     const std::string windows = absl::StrReplaceAll(text, {{"\n", "\r\n"}});
     std::string wide = "\xFF\xFE";
     std::string wide_big = "\xFE\xFF";
@@ -57,9 +58,7 @@ TEST(Text, AnySpellingOfAFileIsRead) {
     EXPECT_EQ(ReadAll(format, old_mac), expected);
     EXPECT_EQ(ReadAll(format, old_mac, "MACINTOSH"), expected);
     // Without its mark it is refused, and read if its name is given.
-    RecordFormat inferred = format;
-    inferred.inferred = true;
-    EXPECT_THAT(FirstError(inferred, wide.substr(2)),
+    EXPECT_THAT(FirstError(format, wide.substr(2)),
                 ::testing::HasSubstr("--encoding"));
     EXPECT_EQ(ReadAll(format, wide.substr(2), "UTF-16LE"), expected);
     // The mark knows better than the user.
@@ -97,7 +96,8 @@ TEST(Text, LongFilesOfOldMacsAreRead) {
   for (size_t i = 0; i < kRows; ++i) absl::StrAppend(&text, i, "\t1\r");
   for (const TsvText how :
        {TsvText::kEscaped, TsvText::kQuoted, TsvText::kPlain}) {
-    const RecordFormat format = {.name = "tsv", .tsv_text = how};
+    RecordFormat format = {.name = "tsv", .tsv_text = how};
+    format.header_line = 0;
     for (const char* encoding : {"", "MACINTOSH"}) {
       const Entries read = ReadAll(format, text, encoding);
       ASSERT_EQ(read.size(), kRows);
@@ -132,17 +132,20 @@ TEST(Text, AnEndOfALineMayLieAcrossReads) {
   }
 }
 
-TEST(Text, BytesThatAreNotUtf8NeedAFormatOrAnEncoding) {
+TEST(Text, BytesThatAreNotUtf8NeedAnEncodingUnlessTheyAreFromADump) {
   for (const auto& [name, text] :
-       Entries{{"csv", "key,value\nk,Jos\xE9\n"}, {"tsv", "k\tJos\xE9\n"}}) {
-    const RecordFormat format = {.name = name, .inferred = true};
+       Entries{{"csv", "key,value\nk,Jos\xE9\n"},
+               {"tsv", "Key\tValue\nk\tJos\xE9\n"}}) {
+    const RecordFormat format = {.name = name};
     EXPECT_THAT(FirstError(format, text), ::testing::HasSubstr("--encoding"));
     EXPECT_EQ(ReadAll(format, text, "bytes"), (Entries{{"k", "Jos\xE9"}}));
     EXPECT_EQ(ReadAll(format, text, "LATIN1"), (Entries{{"k", "Jos\xC3\xA9"}}));
   }
   // A dump has such bytes in csv, but never in tsv.
-  EXPECT_EQ(FirstError({.name = "csv"}, "key,value\nk,Jos\xE9\n"), "");
-  EXPECT_THAT(FirstError({.name = "tsv"}, "k\tJos\xE9\n"),
+  EXPECT_EQ(
+      FirstError({.name = "csv", .as_dump = true}, "key,value\nk,Jos\xE9\n"),
+      "");
+  EXPECT_THAT(FirstError({.name = "tsv", .as_dump = true}, "k\tJos\xE9\n"),
               ::testing::HasSubstr("--encoding"));
 }
 
