@@ -480,16 +480,12 @@ TEST(AdaptiveCompaction, CachedIndexesRespectMaxOpenFiles) {
   World world(TestSeed());
   world.options().max_open_files = 64;  // 48 of them are for tables.
   world.Reopen();
-  uint64_t first_usage = 0;
-  for (int round = 0; round < 2; ++round) {
-    for (int i = 0; i < 100; ++i) {
-      world.Overwrite(200);
-      ASSERT_LE(world.db().GetMetrics().open_tables, 48u);
-    }
-    const uint64_t usage = world.db().GetMetrics().block_cache_usage;
-    if (round == 0) first_usage = usage;
-    EXPECT_LT(usage, first_usage * 3 / 2) << "removed tables leave no indexes";
+  for (int i = 0; i < 200; ++i) {
+    world.Overwrite(200);
+    ASSERT_LE(world.db().GetMetrics().open_tables, 48u);
   }
+  EXPECT_EQ(world.db().GetMetrics().block_cache_usage, 0u)
+      << "tables that nothing reads leave no indexes";
   world.FillLevel0(15);
   const Metrics before = world.db().GetMetrics();
   world.Get(2000);
