@@ -135,7 +135,8 @@ size_t Oracle::ValueSize(KeyPlace place, uint64_t revision) const {
   return std::max(size, sizeof(Header));
 }
 
-// If values are to compress, each word comes twice.
+// If values are to compress, every second piece is one of 32 phrases, which
+// both a dictionary and the neighbouring values can supply.
 void Oracle::MakeValue(KeyPlace place, uint64_t revision,
                        std::string* value) const {
   const size_t size = ValueSize(place, revision);
@@ -147,11 +148,12 @@ void Oracle::MakeValue(KeyPlace place, uint64_t revision,
   std::memcpy(to, &header, sizeof header);
   to += sizeof header;
   uint64_t state = Draw(place.slot, revision, 8 + place.part);
-  while (to < end) {
-    const uint64_t word = Mix(state++);
-    const uint64_t twice[2] = {word, shape_.compresses ? word : Mix(state++)};
-    const size_t count = std::min(sizeof twice, static_cast<size_t>(end - to));
-    std::memcpy(to, twice, count);
+  for (bool is_phrase = false; to < end; is_phrase = !is_phrase) {
+    uint64_t word = Mix(state++);
+    if (shape_.compresses && is_phrase) word = Mix(word % 32 + 1);
+    const uint64_t piece[2] = {word, Mix(word)};
+    const size_t count = std::min(sizeof piece, static_cast<size_t>(end - to));
+    std::memcpy(to, piece, count);
     to += count;
   }
 }
