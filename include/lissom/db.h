@@ -430,12 +430,12 @@ class LISSOM_EXPORT DB final {
   // SSTables that are much smaller than target_file_size_base are merged.
   // Entries that are written during the call may stay in higher levels.
   //
-  // When the call returns OK, no SSTable has what was deleted or overwritten in
-  // the range before the call, unless a reader or disabled file deletions hold
-  // it. A call without bounds, or with rewrite_last_level, also erases it from
-  // blob files, compression dictionaries, the manifest and the WAL, except for
-  // the files of keep_wal_bytes. Such a call flushes all column families, and
-  // may rewrite files outside its range.
+  // When the call returns OK, no SSTable or blob file has what was deleted or
+  // overwritten in the range before the call, unless a reader or disabled file
+  // deletions hold it. A call without bounds, or with rewrite_last_level, also
+  // erases it from compression dictionaries, the manifest and the WAL, except
+  // for the files of keep_wal_bytes. Such a call flushes all column families.
+  // Any call may rewrite files outside its range.
   //
   // kInvalidArgument: `begin` comes after `end`.
   // kCancelled: options.stop requested a stop, or the database was closed.

@@ -463,8 +463,7 @@ struct ColumnFamilyOptions {
   // instead of SSTables, so that later compactions need not rewrite them
   // (docs/large-values.md). The range is 16 bytes to 1 GiB; with 0, all values
   // stay in tables. With kAutoBlobSize, flushes choose blob files for values of
-  // 1,000 bytes or more that do not compress, unless scans or CompactRange make
-  // tables the better place.
+  // 1,000 bytes or more that do not compress.
   //
   // Unless allow_unprepared_value is set, a scan asks the kernel for the next
   // 32 values or 1 MiB of each table. After 128 values it also reads ahead by
