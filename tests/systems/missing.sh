@@ -60,7 +60,7 @@ configure 0 "${release[@]}" "${wheel[@]}"
 builds lissom_cli
 
 hide protobuf-lite
-configure 0 "${release[@]}"
+configure 0 "${release[@]}" -Uprotobuf_FOUND  # An earlier run has found it.
 shows "lissomd and lissom::cluster are not built"
 shows libprotobuf-dev
 builds lissom
