@@ -240,10 +240,12 @@ unsigned char IterValid(const rocksdb_iterator_t* handle) {
 }
 
 void IterSeekToFirst(rocksdb_iterator_t* handle) {
-  SeekWith(*handle, "", [](Iterator& its, auto) { its.SeekToFirst(); });
+  SeekWith(*handle, "",
+           [](Iterator& its, std::string_view) { its.SeekToFirst(); });
 }
 void IterSeekToLast(rocksdb_iterator_t* handle) {
-  SeekWith(*handle, "", [](Iterator& its, auto) { its.SeekToLast(); });
+  SeekWith(*handle, "",
+           [](Iterator& its, std::string_view) { its.SeekToLast(); });
 }
 void IterSeek(rocksdb_iterator_t* handle, std::string_view key) {
   SeekWith(*handle, key,

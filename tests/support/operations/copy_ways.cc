@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "db/filename.h"
 #include "db/open/paths.h"
 #include "lissom/backup.h"
@@ -73,7 +74,7 @@ absl::Status KeepReplacedTables(const Options& options,
   for (const LiveTable& table : tables) {
     names.insert(path + "/" + table.file_name);
     for (const std::string& blob_file : table.blob_files)
-      names.insert(path + "/" + blob_file);
+      names.insert(absl::StrCat(path, "/", blob_file));
   }
   for (const std::string& name : names)
     LISSOM_RETURN_IF_ERROR(files->LinkFile(name, name + ".kept", {}));
