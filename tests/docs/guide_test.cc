@@ -312,6 +312,20 @@ TEST_F(Guide, SetsLimits) {
   });
 }
 
+TEST_F(Guide, LimitsTheDiskSpace) {
+#include "guide/max_space.inc"
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  EXPECT_EQ(db->Get("user/ada").status(), absl::OkStatus());
+}
+
+TEST_F(Guide, StoresLargeValuesInBlobFiles) {
+#include "guide/blob_size.inc"
+  ASSERT_EQ(OpenWithUsers(), absl::OkStatus());
+  ASSERT_EQ(db->Put({}, "large", std::string(4096, 'v')), absl::OkStatus());
+  ASSERT_EQ(db->Flush(), absl::OkStatus());
+  EXPECT_GT(db->GetMetrics().blob_file_bytes, 0u);
+}
+
 TEST_F(Guide, SharesResources) {
   ExpectOk([&]() -> absl::Status {
 #include "guide/many.inc"
