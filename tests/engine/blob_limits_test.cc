@@ -215,7 +215,7 @@ TEST_P(OverdueErasureTest, WaitsForUrgentGarbageForAtMostADay) {
   bool is_due = false;
   bool was_collected_first = false;
   SyncPoints::Set("CompactionManager:BeforePick", [&] {
-    if (db_->GetMetrics().dead_blob_bytes > 2 * kKeys * kValueBytes &&
+    if (db_->GetMetrics().dead_blob_bytes > 2 * kValueBytes * kKeys &&
         !std::exchange(is_due, true)) {
       clock_->Advance(30 * kDay + absl::Hours(GetParam()));
     }

@@ -38,11 +38,13 @@ template <typename Open>
 std::unique_ptr<rdb::DB> Opened(Open open) {
 #if ROCKSDB_MAJOR >= 10
   std::unique_ptr<rdb::DB> db;
+  Require("open", open(&db));
+  return db;
 #else
   rdb::DB* db = nullptr;
-#endif
   Require("open", open(&db));
-  return std::unique_ptr<rdb::DB>(std::move(db));
+  return std::unique_ptr<rdb::DB>(db);
+#endif
 }
 
 void PrintProperties(const rdb::TableProperties& table) {
