@@ -1,4 +1,5 @@
 """Which column families a compaction erases from the disk."""
+import contextlib
 import unittest
 from collections.abc import Callable
 from pathlib import Path
@@ -14,7 +15,11 @@ NAMES = ["default", "carts", "not UTF-8: \udcff"]
 
 def on_disk() -> set[int]:
     """Returns the indexes of the families whose secret is in some file."""
-    contents = [path.read_bytes() for path in Path("db").iterdir()]
+    contents: list[bytes] = []
+    for path in Path("db").iterdir():
+        # A flushed WAL is removed in the background.
+        with contextlib.suppress(FileNotFoundError):
+            contents.append(path.read_bytes())
     return {i for i in range(len(NAMES))
             if any(b"secret of %d" % i in content for content in contents)}
 
