@@ -17,6 +17,12 @@ jobs:
   gate:
     runs-on: ubuntu-latest
     timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - { name: run, command: .ci/run }
+          - { name: tidy, command: .ci/long tidy }
     container:
       image: debian:12
       # The tests end processes and wait for them, which needs an init.
@@ -35,8 +41,8 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: /ccache
-          key: gate-${{ github.sha }}
-          restore-keys: gate-
-      - run: .ci/run
+          key: gate-${{ matrix.name }}-${{ github.sha }}
+          restore-keys: gate-${{ matrix.name }}-
+      - run: ${{ matrix.command }}
       - name: Keep the cache small enough to be saved
         run: ccache --evict-older-than 7d

@@ -47,7 +47,7 @@ git add -A
 # The gate fails if any step does, also one beside the tests, and leaves no state in git.
 .ci/run >/dev/null
 prints '' git ls-files --modified --others --exclude-standard
-for step in 'check format' 'docs --check' 'check tidy' test build bindings instructions \
+for step in 'check format' 'docs --check' test build bindings instructions \
   'bindings --check' 'java --check lint contents unit compare'; do
   DEV="[ \"\$*\" != '$step' ]" refuses FAILED .ci/run
 done
@@ -59,6 +59,7 @@ echo 'lissomd is not built' >build/release/left_out.txt
 refuses 'release: FAILED' .ci/run
 
 DEV=false refuses FAILED .ci/long asan
+DEV="[ \"\$*\" != 'check tidy' ]" refuses FAILED .ci/long tidy
 refuses "no stage 'other'" .ci/long asan other
 seed() { env -u LISSOM_SEED .ci/long asan | grep '== seed'; }
 [[ $(seed) != "$(seed)" ]] || fail "two runs have the same seed"
