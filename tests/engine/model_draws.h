@@ -101,13 +101,15 @@ class Draws final : public CommonDraws {
   // Gives most keys of a family a record: enough for a table with a dictionary.
   // A few are large enough for blob files.
   void WriteRecords(size_t f) {
-    const auto kind = static_cast<int>(random_.Uniform(3));
+    // Three kinds are mixed, because a large block of one kind is so small with
+    // zstd that its values would not be packed.
+    const int first_kind = 3 * static_cast<int>(random_.Uniform(3));
     WriteBatch batch;
     for (int i = 0; i < 900; ++i) {
       const std::string key = LoggedKey();
       BatchChange change = Value(f, key, random_.OneIn(f == kPlain ? 4 : 40));
       change.value = RandomRecord(
-          random_, kind,
+          random_, first_kind + i % 3,
           (i % 50 == 0 ? kPackedBlobBytes : 200) + random_.Uniform(2400));
       db_.Add(batch, std::move(change));
     }
