@@ -27,7 +27,9 @@ TEST_F(AutomaticBlobTest, ALargerLoadMovesEachValueAboutOnce) {
       options_.max_bytes_for_level_base = 8 * kMiB;
     }
     const int files = static_cast<int>(Scaled(120, 120));
-    EXPECT_LT(WriteAmplificationOfLoad(files), files > 400 ? 4.0 : 2.3);
+    // The newest merged file is merged again until it has 1/16 of its table's
+    // values, which takes more rounds if each flush is a smaller part of all.
+    EXPECT_LT(WriteAmplificationOfLoad(files), 2.0 + files / 400.0);
     EXPECT_GT(db_->GetMetrics().blob_bytes_written, 0u);
     EXPECT_LE(Depth(), 64u);
     EXPECT_TRUE(ContentOf(*db_) == model_);
