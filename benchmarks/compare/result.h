@@ -34,7 +34,7 @@ struct Sample {
 
 // One question, asked of each engine in turn. Its unit is operations a second;
 // in the groups "shapes", "sizes", "deep", "sized", "text" and "library" that
-// is a second of processor time.
+// is a second of CPU time.
 struct Cell {
   std::string id;     // "readrandom".
   std::string title;  // "Random reads".
