@@ -22,5 +22,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: '3.15'
-      - run: brew install cmake ninja pkgconf abseil zstd xxhash cli11 nlohmann-json googletest
-      - run: tests/systems/on_mac.sh
+      - name: Run the commands of docs/systems.md
+        run: |
+          commands=$(tests/docs/block.sh systems.md macos)
+          eval "$commands"

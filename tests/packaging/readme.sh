@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs every command of README.md as written, in one shell of a fresh Debian 12 that has only the
-# toolchains and the files of the last commit. Then it runs the README's Python program there.
+# toolchains and the files of the last commit. Then it runs the README's Python program there. A copy
+# of the fresh system gets only the packages of docs/installing.md, and builds that page's project.
 #
 #   readme.sh WORKDIR    needs root, debootstrap and micromamba; LISSOM_MIRROR names another mirror
 #   readme.sh --list     only prints the commands
@@ -54,15 +55,32 @@ for command; do
 done
 END
 
-# shellcheck disable=SC2016  # The inner shell expands these.
-unshare --mount bash -euc '
-  mount --bind "$1" "$1"
-  mount -t proc proc "$1/proc"
-  mount --rbind /sys "$1/sys"
-  mount --rbind /dev "$1/dev"
-  exec chroot "$1" env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin \
-    {PIP_CERT,NODE_EXTRA_CA_CERTS}=/root/trusted.crt bash /root/session.sh "${@:2}"
-' inside "$system" "${commands[@]}" "python3 /root/program.py" </dev/null ||
-  fail "the last command has failed; $system is as it left it"
-rm -rf --one-file-system "$system"
+run_in() {  # run_in SYSTEM COMMAND... runs the commands, and removes the system.
+  # shellcheck disable=SC2016  # The inner shell expands these.
+  unshare --mount bash -euc '
+    mount --bind "$1" "$1"
+    mount -t proc proc "$1/proc"
+    mount --rbind /sys "$1/sys"
+    mount --rbind /dev "$1/dev"
+    exec chroot "$1" env -i HOME=/root PATH=/usr/local/bin:/usr/sbin:/usr/bin \
+      {PIP_CERT,NODE_EXTRA_CA_CERTS}=/root/trusted.crt bash /root/session.sh "${@:2}"
+  ' inside "$@" </dev/null || fail "the last command has failed; $1 is as it left it"
+  rm -rf --one-file-system "$1"
+}
+
+copy=$system-installing
+rm -rf --one-file-system "$copy"
+cp -a "$system" "$copy"
+block=$copy/lissom/tests/docs/block.sh
+libraries=$("$block" installing.md libraries)
+mkdir "$copy/app"
+ln -s /lissom "$copy/app"
+"$block" installing.md project >"$copy/app/CMakeLists.txt"
+blocks cpp >"$copy/app/main.cc"
+echo 'APT::Get::Assume-Yes "true";' >"$copy/etc/apt/apt.conf.d/90assume-yes"
+# A user's compiler comes with binutils and the C library's headers, but conda-forge's does not.
+run_in "$copy" 'apt-get update' 'apt-get install binutils libc6-dev' "${libraries#sudo }" \
+  'cd /app' 'cmake -B build && cmake --build build -j4' build/app
+
+run_in "$system" "${commands[@]}" "python3 /root/program.py"
 echo "passed"

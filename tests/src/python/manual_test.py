@@ -18,7 +18,8 @@ ROOT = Path(__file__).resolve().parents[3]
 class ManualTest(InDirectory):
     def check(self, name: str) -> None:
         page = (ROOT / name).read_text(encoding="utf-8")
-        program = "".join(re.findall(r"```python\n(.*?)```", page, re.DOTALL))
+        blocks = re.findall(r"```python[ \w]*\n(.*?)```", page, re.DOTALL)
+        program = "".join(blocks)
         printed = self.run_program(program).splitlines()
         self.assertTrue(printed)
         for line in printed:
