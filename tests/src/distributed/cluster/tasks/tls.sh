@@ -41,13 +41,16 @@ restart_all
 check --tls --cacert tls/ca.crt
 
 lissomd --make-certificates tls --names db4 >/dev/null
+check_new_authority() {
+  check --tls --cacert tls/ca.crt
+  expect 'verify failed' redis-cli --tls --cacert withdrawn.crt -p 7101 PING
+}
 for _ in 1 2; do
   cp tls/ca.crt withdrawn.crt
-  for recipe in authority renew; do
-    from_manual security.md $recipe >/dev/null
-    check --tls --cacert tls/ca.crt
-    expect 'verify failed' redis-cli --tls --cacert withdrawn.crt -p 7101 PING
-  done
+  from_manual security.md authority >/dev/null
+  check_new_authority
+  from_manual security.md renew >/dev/null
+  check_new_authority
 done
 
 start 4 --join "$host:7101" --tls-dir tls/db4
