@@ -47,6 +47,62 @@ void AddScattered(const TableMetadata& table, std::set<uint64_t>& files) {
   }
 }
 
+// Returns how many files of any size a table may refer to. Its list of them
+// must stay in memory, and a scan needs them all open.
+size_t MaxFilesOfTable(const PlanSearch& search) {
+  const double in_memory =
+      search.conditions.blob_list_share / sizeof(BlobUse) *
+      static_cast<double>(search.options().target_file_size_base);
+  const size_t most = std::min(static_cast<size_t>(std::min(in_memory, 1024.0)),
+                               search.conditions.max_open_files);
+  return std::max(blob_limits_are_small ? 0 : most, 2 * MaxBlobDepth());
+}
+
+// Returns the table's uses of small files.
+std::vector<BlobUse> SmallFiles(const PlanSearch& search,
+                                const TableMetadata& table) {
+  const uint64_t small_bytes =
+      search.options().target_file_size_base / PlanMaker::kSmallPartOfTarget;
+  std::vector<BlobUse> uses = table.blob_files;
+  std::erase_if(
+      uses, [&](const BlobUse& use) { return use.file.size > small_bytes; });
+  return uses;
+}
+
+// Adds the files that the table should merge because it has too many. If it can
+// be avoided, none of them has more than 1/8 of the merged bytes. Otherwise the
+// result of the last merge would be written again for each few new files.
+void AddForDepth(const PlanSearch& search, const TableMetadata& table,
+                 std::set<uint64_t>& files) {
+  const bool is_deep = table.blob_files.size() > MaxFilesOfTable(search);
+  std::vector<BlobUse> uses =
+      is_deep ? table.blob_files : SmallFiles(search, table);
+  if (uses.size() <= MaxBlobDepth()) return;
+  std::erase_if(uses,
+                [&](const BlobUse& use) { return !IsSmallFor(table, use); });
+  std::ranges::sort(uses, {}, &BlobUse::bytes);
+  const size_t least = MaxBlobDepth() / 4;
+  for (uint64_t sum = BlobBytesOf(uses);
+       uses.size() > least && least * uses.back().bytes > sum;
+       uses.pop_back()) {
+    sum -= uses.back().bytes;
+  }
+  for (const BlobUse& use : uses) files.insert(use.file.number);
+}
+
+// The merges that scans pay for leave garbage, whose collection rewrites the
+// other tables in batches of files, and would leave each with a file for each
+// batch. So a table whose scans have paid half of its merge gets it at once,
+// unless more than half of the bytes are dead already.
+bool IsMergedWithGarbage(const PlanSearch& search, const CompactionPlan& plan,
+                         const TableFile& table) {
+  return plan.reason == CompactionPlan::Reason::kBlobGarbage &&
+         plan.start_level == kLastLevel &&
+         search.options().adaptive_compaction &&
+         DeadRatio(search.version()) < 1 &&
+         2 * table.lost_time() >= table.meta().blob_bytes / 8;
+}
+
 // Returns the plan that empties `more` files too, unless they are corrupt.
 CompactionPlan WithEmptied(const PlanSearch& search, CompactionPlan plan,
                            std::set<uint64_t> more) {
@@ -249,29 +305,26 @@ void MergeBlobFiles(const PlanSearch& search, CompactionPlan& plan) {
       search.space.shortage < 1 &&
       std::ranges::any_of(
           plan.tables(),
-          [](const auto& table) {
-            return table->meta().blob_files.size() > 4 * MaxBlobDepth();
+          [&search](const auto& table) {
+            return table->meta().blob_files.size() >
+                       2 * MaxFilesOfTable(search) ||
+                   SmallFiles(search, table->meta()).size() >
+                       4 * MaxBlobDepth();
           });
   if (plan.has_little_space && !is_too_deep) return;
-  const bool takes_all = KeepsValuesInTables(search.options());
-  const uint64_t small_bytes =
-      search.options().target_file_size_base / PlanMaker::kSmallPartOfTarget;
   std::set<uint64_t> files;
   std::map<uint64_t, uint64_t> used_bytes;  // By file.
   for (const auto& table : plan.tables()) {
     const TableMetadata& meta = table->meta();
-    // Large files count half, because their merge takes long.
-    size_t halves = 0;
-    for (const BlobUse& use : meta.blob_files)
-      halves += use.file.size <= small_bytes ? 2 : 1;
-    const bool is_deep = halves > 2 * MaxBlobDepth();
+    AddForDepth(search, meta, files);
+    if (IsMergedWithGarbage(search, plan, *table)) AddScattered(meta, files);
     for (const BlobUse& use : meta.blob_files) {
       if (is_too_deep) used_bytes[use.file.number] += use.bytes;
-      if (takes_all || (is_deep && IsSmallFor(meta, use)) ||
-          (plan.reason == kSmallTables && use.file.size <= small_bytes)) {
-        files.insert(use.file.number);
-      }
+      if (KeepsValuesInTables(search.options())) files.insert(use.file.number);
     }
+    if (plan.reason != kSmallTables) continue;
+    for (const BlobUse& use : SmallFiles(search, meta))
+      files.insert(use.file.number);
   }
   const uint64_t limit = search.space.target_budget / 2;
   if (is_too_deep) {  // It takes the smallest files that fit.

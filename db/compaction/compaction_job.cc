@@ -182,6 +182,11 @@ OutputOptions OutputOptionsOf(const OutputDeps& deps,
   if (plan.wants_few_tables()) {
     options.target_bytes = UINT64_MAX;
     options.grandparents.clear();
+  } else if (plan.stays_in_level() && !plan.emptied_blob_files.empty()) {
+    // A value of an adopted WAL grows by its framing when it moves. That should
+    // not cut a tiny table off each full one.
+    options.target_bytes +=
+        std::min(options.target_bytes / 16, UINT64_MAX - options.target_bytes);
   }
   return options;
 }

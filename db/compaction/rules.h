@@ -60,6 +60,9 @@ struct CompactionConditions {
   bool interrupts = false;
   // The disk has plenty of space, and nobody waits for the end of all work.
   bool allows_postponing = false;
+  // The memory for the tables' lists of blob files, for each byte on the disk.
+  double blob_list_share = 1;
+  size_t max_open_files = SIZE_MAX;
 
   // Does every reader see the newest change of the table?
   bool AllSee(const TableMetadata& table) const {

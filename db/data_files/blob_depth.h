@@ -24,8 +24,9 @@ inline std::atomic<bool> blob_limits_are_small{false};
 inline constexpr bool blob_limits_are_small = false;
 #endif
 
-// A compaction merges the small files of a table with a greater depth. Files of
-// more than 25% of target_file_size_base count half.
+// A table may refer to so many small files, which have at most 25% of
+// target_file_size_base. Large ones are far more expensive to merge, so it may
+// have a multiple of that (db/compaction/blob_picker.cc).
 inline size_t MaxBlobDepth() { return blob_limits_are_small ? 4 : 32; }
 
 // At most half of MaxBlobDepth files of a table are not small for it.
@@ -42,9 +43,11 @@ inline bool IsScattered(const TableMetadata& table, const BlobUse& use) {
     return !each.file.is_adopted() &&
            (IsSmallFor(table, each) || each.bytes < each.file.size / 4);
   };
-  return use.file.is_adopted() ||
-         (is_piece(use) &&
-          std::ranges::count_if(table.blob_files, is_piece) > 2);
+  if (!is_piece(use)) return use.file.is_adopted();
+  int pieces = 0;
+  return std::ranges::any_of(table.blob_files, [&](const BlobUse& each) {
+    return is_piece(each) && ++pieces > 2;
+  });
 }
 
 }  // namespace lissom

@@ -1,6 +1,7 @@
 #include "db/jobs/compaction_manager.h"
 
 #include <algorithm>
+#include <climits>
 #include <utility>
 #include <vector>
 
@@ -49,6 +50,13 @@ CompactionConditions CompactionManager::CurrentConditions() {
       waiters_ == 0 && !quota_is_near_ && conditions.allows_shortcuts &&
       conditions.idle_shortage + conditions.space.shortage == 0 &&
       conditions.space.max_budget >= deps_.space.table_bytes() / 2;
+  const BlockCache& cache = *deps_.families.default_keyspace().source().cache;
+  conditions.blob_list_share = RatioOf(
+      std::max(cache.capacity() / 8 / std::max<size_t>(cache.sharers(), 1),
+               size_t{2} << 20),
+      deps_.space.table_bytes() + 1);
+  conditions.max_open_files =
+      static_cast<size_t>(deps_.options.max_open_files.value_or(INT_MAX));
   if (waiters_ > 0)
     rewrites_until_ = std::min(rewrites_until_, conditions.wall);
   conditions.rewrites_until = rewrites_until_;

@@ -82,14 +82,19 @@ bool Compresses(std::string_view sample, const ColumnFamilyOptions& options) {
 
 // Scans and compactions read the values of an adopted WAL in no order. That is
 // only cheap if the values are large, or if the kernel can cache these files.
-bool IsCheapToRead(const LargeValues& values, const Version& version) {
+// So only the beginning of a large load is adopted. Sorting the rest from the
+// memtable takes far less time than merging it from the disk later.
+bool IsCheapToRead(const LargeValues& values, const FlushInput& input) {
   constexpr uint64_t kLargeRead = 32 << 10;
   static const uint64_t memory = ProcessMemoryLimit(*FileSystem::Posix());
+  const uint64_t file_bytes = std::max<uint64_t>(
+      input.wal->log.size, input.options.target_file_size_base);
   uint64_t adopted = 0;
-  for (const BlobSet::Entry& entry : version.blobs().files()) {
+  for (const BlobSet::Entry& entry : input.version->blobs().files()) {
     if (entry.file->info().is_adopted()) adopted += entry.file->info().size;
   }
-  return values.bytes >= values.count * kLargeRead || adopted < memory / 2;
+  return values.bytes >= values.count * kLargeRead ||
+         (adopted < memory / 2 && adopted / MaxBlobDepth() < file_bytes);
 }
 
 }  // namespace
@@ -122,7 +127,7 @@ ValuePlace PlaceOfLargeValues(const OutputDeps& deps, const FlushInput& input) {
   const bool adopts = input.wal != nullptr && !deps.direct_io && has_links &&
                       input.wal->log.size <= LoggedValues::kMaxLogBytes &&
                       values.logged_bytes >= input.wal->log.size / 10 * 9 &&
-                      IsCheapToRead(values, *input.version);
+                      IsCheapToRead(values, input);
   return adopts ? ValuePlace::kWal : ValuePlace::kAutomaticFile;
 }
 

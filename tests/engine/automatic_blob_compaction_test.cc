@@ -20,16 +20,47 @@ TEST_F(AutomaticBlobTest, ALoadOf32FlushesWritesEachValueOnce) {
   EXPECT_EQ(AutomaticFiles(), 32u);
 }
 
-TEST_F(AutomaticBlobTest, ALargerLoadMovesEachValueAboutOnce) {
+// With this size of tables, the file of each flush is a large one.
+TEST_F(AutomaticBlobTest, ALoadOfLargeFilesMergesNoValue) {
+  options_.target_file_size_base = kMiB;
+  EXPECT_LT(WriteAmplificationOfLoad(80), 1.1);
+  EXPECT_EQ(AutomaticFiles(), 80u);
+  EXPECT_EQ(db_->GetMetrics().blob_bytes_written, 0u);
+}
+
+TEST_F(AutomaticBlobTest, OnlyTheBeginningOfALargeLoadIsAdopted) {
+  options_.target_file_size_base = 64 << 10;
+  for (const size_t value_bytes : {kValueBytes, 10 * kValueBytes}) {
+    Create();
+    int adopted = 0;
+    for (int file = 0; file < 40; ++file) {
+      const auto keys = static_cast<int>(kKeys * kValueBytes / value_bytes);
+      Put(file * keys, keys, value_bytes);
+      if (Flush() == kAdopted) ++adopted;
+    }
+    // Very large values are cheap to read in any order.
+    EXPECT_EQ(adopted, value_bytes == kValueBytes ? 32 : 40);
+    ExpectIntact();
+  }
+}
+
+TEST_F(AutomaticBlobTest, ALoadWithMoreThan1024FilesMovesFewValues) {
+  if (Scaled(100) <= 100) GTEST_SKIP() << "it needs 700 MB of memory";
+  options_.target_file_size_base = kMiB;
+  options_.max_bytes_for_level_base = 4 * kMiB;
+  EXPECT_LT(WriteAmplificationOfLoad(1100), 2.0);
+  EXPECT_TRUE(ContentOf(*db_) == model_);
+}
+
+TEST_F(AutomaticBlobTest, SmallFilesAreMergedInFewRounds) {
   for (const bool has_many_tables : {false, true}) {
     if (has_many_tables) {
       options_.target_file_size_base = 2 * kMiB;
       options_.max_bytes_for_level_base = 8 * kMiB;
     }
     const int files = static_cast<int>(Scaled(120, 120));
-    // The newest merged file is merged again until it has 1/16 of its table's
-    // values, which takes more rounds if each flush is a smaller part of all.
-    EXPECT_LT(WriteAmplificationOfLoad(files), 2.0 + files / 400.0);
+    // Beyond 32 merged files, a second round merges these.
+    EXPECT_LT(WriteAmplificationOfLoad(files), files <= 120 ? 2.0 : 3.5);
     EXPECT_GT(db_->GetMetrics().blob_bytes_written, 0u);
     EXPECT_LE(Depth(), 64u);
     EXPECT_TRUE(ContentOf(*db_) == model_);

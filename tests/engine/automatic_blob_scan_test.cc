@@ -159,6 +159,21 @@ TEST_F(AutomaticBlobScanTest, ScansMergeEachValueOnceAlsoAcrossRestarts) {
   ExpectIntact();
 }
 
+// The first merges leave garbage, whose collection must not scatter the rest.
+TEST_F(AutomaticBlobScanTest, SteadyScansLeaveFewFilesForEachTable) {
+  UseSmallTables();
+  options_.target_file_size_base = 4 * kTableBytes;
+  CompactEagerly();
+  LoadInterleaved(30, 1000);
+  options_.adaptive_compaction = true;
+  Reopen();
+  const size_t tables = db_->GetLiveTables()->size();
+  for (int scan = 0; scan < 12; ++scan) Scan(0, 30 * 400);
+  EXPECT_LE(db_->GetLiveTables()->size(), tables);
+  EXPECT_LE(AutomaticFiles(), 2 * db_->GetLiveTables()->size());
+  ExpectIntact();
+}
+
 TEST_F(AutomaticBlobScanTest, AFewValuesDoNotMakeReadsRewriteALargeTable) {
   options_.disable_auto_compactions = false;
   options_.compression = {Compression::None()};

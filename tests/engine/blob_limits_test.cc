@@ -89,6 +89,46 @@ TEST_F(BlobLimitsTest, TheDepthHasALimitOnADiskThatIsMostlyFull) {
   ExpectIntact();
 }
 
+TEST_F(BlobLimitsTest, LargeFilesAreMergedOnlyIfTheirListsTakeTooMuchMemory) {
+  constexpr int kFiles = 250;
+  constexpr int kValues = 1000;  // Of each file.
+  constexpr uint64_t kAllowedBytes = 2 * kMiB;
+  options_.min_blob_size = 16;
+  options_.target_file_size_base = 32 << 10;
+  options_.block_cache_size = 64 * kAllowedBytes;
+  Create();
+  for (int file = 0; file < kFiles; ++file) {
+    for (int i = 0; i < kValues; ++i) Put(i * kFiles + file, 1, 50);
+    Settle();
+  }
+  CompactEagerly();
+  for (const bool has_large_cache : {true, false}) {
+    if (!has_large_cache) options_.block_cache_size = 4 * kAllowedBytes;
+    Reopen();
+    // This rewrites all tables twice.
+    for (int flush = 0; flush < 2; ++flush) {
+      for (int i = 0; i < kValues; ++i) Put(i * kFiles, 1, 10);
+      Settle();
+    }
+    const Metrics metrics = db_->GetMetrics();
+    EXPECT_EQ(metrics.blob_bytes_written == 0, has_large_cache);
+    EXPECT_EQ(metrics.table_metadata_bytes > 2 * kAllowedBytes, has_large_cache)
+        << metrics.table_metadata_bytes;
+  }
+  EXPECT_TRUE(ContentOf(*db_) == model_);
+}
+
+TEST_F(BlobLimitsTest, ATableRefersToNoMoreLargeFilesThanCanBeOpen) {
+  options_.target_file_size_base = kMiB;
+  options_.disable_auto_compactions = false;
+  for (const int max_open_files : {200, 70}) {
+    options_.max_open_files = max_open_files;
+    LoadInterleaved(100, 1000);
+    EXPECT_EQ(Depth() > 80, max_open_files == 200) << Depth();
+    ExpectIntact();
+  }
+}
+
 TEST_F(BlobLimitsTest, ARepairKeepsThePendingErasures) {
   for (const bool keeps_manifest : {true, false}) {
     SCOPED_TRACE(keeps_manifest);
