@@ -172,16 +172,15 @@ absl::Status BlobFile::Begin(const BlobReference& reference, Loading& loading,
        .offset = reference.offset});
 }
 
-absl::Status BlobFile::Finish(const RandomAccessFile& file,
-                              const ReadRequest& request,
+absl::Status BlobFile::Finish(const ReadRequest& request,
                               const TableReadOptions& options,
                               Loading& loading) const {
   LISSOM_RETURN_IF_ERROR(request.status);
   BlobRead& read = *loading.read;
   LISSOM_ASSIGN_OR_RETURN(
       const std::string_view stored,
-      OpenBlobRecord({.file = file, .path = path_, .info = info_},
-                     read.reference, request.result, options.verify_checksums));
+      OpenBlobRecord(path_, info_.id, read.reference, request.result,
+                     options.verify_checksums));
   char* const to = loading.value->bytes() + kBlobSizesBytes;
   if (read.reference.is_compressed()) {
     LISSOM_RETURN_IF_ERROR(InflateBlob(path_, read.reference, stored, to));
@@ -242,8 +241,21 @@ void BlobFile::LoadUpTo(std::span<BlobRead* const> reads,
     file.RandomAccessFile::ReadBatch({&first, 1}, options.io);
   }
   for (size_t i = 0; i < count; ++i) {
-    loadings[i].read->status = Finish(file, requests[i], options, loadings[i]);
+    loadings[i].read->status = Finish(requests[i], options, loadings[i]);
   }
+}
+
+std::string_view BlobFile::FindInWindows(
+    const BlobReference& reference, BlobWindows& windows,
+    const TableReadOptions& options) const {
+  const uint64_t size = reference.record_bytes();
+  const char* const record = reference.is_compressed()
+                                 ? nullptr
+                                 : windows.Find(info_, reference.offset, size);
+  if (record == nullptr) return {};
+  return OpenBlobRecord(path_, info_.id, reference, {record, size},
+                        options.verify_checksums)
+      .value_or("");
 }
 
 void BlobFile::Prefetch(uint64_t offset, uint64_t size,

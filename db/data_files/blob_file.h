@@ -79,6 +79,7 @@ class BlobFile {
 
   const BlobFileInfo& info() const { return info_; }
   const std::string& path() const { return path_; }
+  const BlockCache& cache() const { return *source_->cache; }
 
   // Returns the value if it is in the cache, otherwise null. Counts a hit or a
   // miss. Requires: the caller is inside an EpochGuard, and takes a Ref if it
@@ -89,6 +90,12 @@ class BlobFile {
   // other, both in `reads` and in the file, are read with one call.
   void Load(std::span<BlobRead* const> reads,
             const TableReadOptions& options) const;
+  // Returns the value if `windows` has it uncompressed and intact. It lives
+  // until their next call. Otherwise returns an empty view, and the caller uses
+  // Load.
+  std::string_view FindInWindows(const BlobReference& reference,
+                                 BlobWindows& windows,
+                                 const TableReadOptions& options) const;
   // Asks the file system to begin reading these bytes. Does nothing if the file
   // is not open, or if the options forbid I/O.
   void Prefetch(uint64_t offset, uint64_t size,
@@ -114,7 +121,7 @@ class BlobFile {
       const IoContext& io) const;
   absl::Status Begin(const BlobReference& reference, Loading& loading,
                      ReadRequest& request) const;
-  absl::Status Finish(const RandomAccessFile& file, const ReadRequest& request,
+  absl::Status Finish(const ReadRequest& request,
                       const TableReadOptions& options, Loading& loading) const;
 
   const std::shared_ptr<const TableSource> source_;

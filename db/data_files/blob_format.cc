@@ -113,7 +113,8 @@ absl::StatusOr<size_t> VisitBlobs(const BlobSource& source, uint64_t offset,
     }
     LISSOM_ASSIGN_OR_RETURN(
         const std::string_view stored,
-        OpenBlobRecord(source, record, {sizes, record.record_bytes()}, true));
+        OpenBlobRecord(source.path, source.info.id, record,
+                       {sizes, record.record_bytes()}, true));
     LISSOM_RETURN_IF_ERROR(visit(record, stored));
     used += record.record_bytes();
   }
@@ -185,7 +186,8 @@ absl::Status CheckBlobFileForReads(const BlobSource& source) {
   return CheckBlobInfo(source, source.info.id, size);
 }
 
-absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
+absl::StatusOr<std::string_view> OpenBlobRecord(const std::string& path,
+                                                const FileId& id,
                                                 const BlobReference& reference,
                                                 std::string_view record,
                                                 bool verify) {
@@ -193,20 +195,19 @@ absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
   if (record.size() != reference.record_bytes()) {
     flaw = "file is truncated";
   } else if (reference.checksum.has_value()) {
-    if (!verify || reference.checksum ==
-                       FileChecksum(source.info.id, reference.offset, record)) {
+    if (!verify ||
+        reference.checksum == FileChecksum(id, reference.offset, record)) {
       return record;
     }
     flaw = "value checksum mismatch";
-  } else if (verify &&
-             !EndsWithChecksum(source.info.id, reference.offset, record)) {
+  } else if (verify && !EndsWithChecksum(id, reference.offset, record)) {
     flaw = "record checksum mismatch";
   } else if (DecodeFixed32(record.data()) != reference.stored_size ||
              DecodeFixed32(record.data() + 4) != reference.size) {
     flaw = "record does not match its reference";
   }
   if (flaw != nullptr) {
-    return CorruptionError(source.path, reference.offset, flaw);
+    return CorruptionError(path, reference.offset, flaw);
   }
   return record.substr(kBlobSizesBytes, reference.stored_size);
 }
@@ -217,7 +218,8 @@ absl::StatusOr<std::string_view> ReadBlobRecord(const BlobSource& source,
   buffer->Resize(reference.record_bytes());
   LISSOM_RETURN_IF_ERROR(
       ReadBlobBytes(source, reference.offset, buffer->size(), buffer->data()));
-  return OpenBlobRecord(source, reference, {buffer->data(), buffer->size()},
+  return OpenBlobRecord(source.path, source.info.id, reference,
+                        {buffer->data(), buffer->size()},
                         /*verify=*/true);
 }
 

@@ -70,7 +70,8 @@ absl::Status CheckBlobFileForReads(const BlobSource& source);
 
 // `record` is what was read at the place of the reference. Returns its stored
 // bytes. Compares the checksum only with `verify`.
-absl::StatusOr<std::string_view> OpenBlobRecord(const BlobSource& source,
+absl::StatusOr<std::string_view> OpenBlobRecord(const std::string& path,
+                                                const FileId& id,
                                                 const BlobReference& reference,
                                                 std::string_view record,
                                                 bool verify);

@@ -16,32 +16,38 @@ bool BlobWindows::Range::Join(const Range& other) {
   return true;
 }
 
+BlobWindows::Stream* BlobWindows::FindStream(uint64_t file) {
+  if (shared_.info.number == file) return &shared_;
+  const auto found = streams_.find(file);
+  return found == streams_.end() ? nullptr : &found->second;
+}
+
 // Following many files at once does not pay in a short scan, or if they are
-// adopted WALs, which are then in no order. Such files take turns in the first
-// stream. Returns null if the iterator alternates between too many others.
-BlobWindows::Stream* BlobWindows::StreamOf(const BlobFileInfo& info) {
-  constexpr size_t kMaxStreams = 128;
-  constexpr uint64_t kIdleReads = 512;  // Then the scan has left the file.
-  const bool takes_turns =
-      info.is_adopted() || reads_ - scan_start_ <= kShortScan;
-  if (streams_.empty()) streams_.emplace_back();
-  for (Stream& stream : streams_) {
-    if (stream.info.number == info.number && stream.info.id == info.id)
-      return &stream;
-    if (takes_turns) break;
+// adopted WALs, which are then in no order. Such files share one stream. So
+// does the first value after a seek, which may be the only one.
+BlobWindows::Stream& BlobWindows::StreamOf(const BlobFileInfo& info) {
+  Stream* stream = FindStream(info.number);
+  if (stream != nullptr && stream->info.id == info.id) return *stream;
+  if (stream == nullptr) {
+    const size_t most = is_long() ? 1024 : reads_ - scan_start_ > 1 ? 7 : 0;
+    const bool shares = info.is_adopted() || streams_.size() >= most;
+    stream = shares ? &shared_ : &streams_[info.number];
   }
-  auto idle = streams_.begin();
-  if (!takes_turns) {
-    idle = std::find_if(idle + 1, streams_.end(), [this](const Stream& stream) {
-      return reads_ - stream.last_use > kIdleReads;
-    });
-  }
-  if (idle == streams_.end()) {
-    if (streams_.size() == kMaxStreams) return nullptr;
-    idle = streams_.emplace(streams_.end());
-  }
-  capacity_ -= idle->capacity;
-  return &(*idle = {.info = info});
+  capacity_ -= stream->capacity;
+  return *stream = {.info = info};
+}
+
+// The more files the scan alternates between, the longer each one may be idle.
+// Those of earlier scans are forgotten too.
+void BlobWindows::ForgetIdleStreams() {
+  const uint64_t idle_reads =
+      std::min(kReadsPerSweep + 8 * streams_.size(), reads_ - scan_start_ - 1);
+  absl::erase_if(streams_, [&](const auto& entry) {
+    const bool is_idle = reads_ - entry.second.last_use > idle_reads;
+    if (is_idle) capacity_ -= entry.second.capacity;
+    return is_idle;
+  });
+  last_sweep_ = reads_;
 }
 
 // Skipped bytes only shorten a run, because sorted files have dead values.
@@ -75,27 +81,32 @@ void BlobWindows::RequestAfter(const File& file, Stream& stream,
 }
 
 // Returns how many of the wanted bytes a window may have.
-size_t BlobWindows::WindowBytes(const File& file, uint64_t wanted) {
-  // A larger window would save no time, because values are copied out of it.
-  constexpr uint64_t kMaxWindow = uint64_t{32} << 10;
+size_t BlobWindows::WindowBytes(const File& file, const Stream& own,
+                                uint64_t wanted) {
+  // A larger window would save no time, because it leaves the CPU's cache.
+  constexpr uint64_t kMaxWindow = uint64_t{64} << 10;
   wanted = std::min(wanted, kMaxWindow);
+  const size_t streams = streams_.size() + 1;
   // Reserving takes all locks of the cache, so short scans do without.
   if (share_.bytes() == 0 && reads_ - scan_start_ > 8 * kShortScan &&
-      wanted * streams_.size() > kOwnBytes) {
+      wanted * streams > kOwnBytes) {
     const BlockCache& cache = *file.cache;
     const size_t bytes = std::min(cache.capacity() / 32, 16 * kOwnBytes);
     if (bytes > kOwnBytes && cache.reserved() + bytes <= cache.capacity() / 2)
       share_ = CacheReservation(file.cache, bytes);
   }
   const size_t limit = std::max(share_.bytes(), kOwnBytes);
-  const size_t bytes = std::min<uint64_t>(wanted, limit / streams_.size());
+  const size_t bytes = std::min<uint64_t>(wanted, limit / streams);
   // Windows may be too large if they are from a time with fewer files.
-  for (Stream& stream : streams_) {
-    if (capacity_ + bytes <= limit) break;
-    if (stream.capacity <= limit / streams_.size()) continue;
+  const auto shrink = [&](Stream& stream) {
+    if (stream.capacity <= limit / streams) return;
     capacity_ -= std::exchange(stream.capacity, 0);
     stream.bytes = nullptr;
     stream.window = {};
+  };
+  if (capacity_ + Excess(bytes, own.capacity) > limit) {
+    shrink(shared_);
+    for (auto& [number, stream] : streams_) shrink(stream);
   }
   return bytes;
 }
@@ -117,8 +128,10 @@ void BlobWindows::Fill(const File& file, Stream& stream, const Range& window) {
 const char* BlobWindows::Read(const File& file, uint64_t offset,
                               uint64_t size) {
   ++reads_;
-  Stream* const stream = size <= kMaxPiece / 2 ? StreamOf(file.info) : nullptr;
-  if (stream == nullptr) return nullptr;
+  if (size > kMaxPiece / 2) return nullptr;
+  if (reads_ - last_sweep_ >= kReadsPerSweep || reads_ - scan_start_ == 1)
+    ForgetIdleStreams();
+  Stream* const stream = &StreamOf(file.info);
   const Range record = {offset, offset + size};
   stream->last_use = reads_;
   Follow(*stream, record);
@@ -126,28 +139,45 @@ const char* BlobWindows::Read(const File& file, uint64_t offset,
     Range& all = stream->requested;
     if (all.size() == 0 || !all.Join(record)) all = record;
     if (stream->run == 0) return nullptr;
-    // A window has only requested bytes. A short scan leaves out the newer
-    // half, because it may end before it would have to wait for them.
-    const bool is_long = reads_ - scan_start_ > kShortScan;
+    // A long scan has requested the bytes of its window. A short one reads
+    // about as much beyond its end as it would in a table.
+    constexpr uint64_t kMaxUnrequested = uint64_t{16} << 10;
+    const uint64_t rest = stream->forward ? file.info.size - record.end
+                                          : offset - kBlobHeaderBytes;
     const uint64_t ahead =
-        stream->forward ? all.end - record.end : offset - all.begin;
-    const uint64_t wanted = size + (is_long ? ahead : ahead / 2);
-    uint64_t bytes = size <= kMaxCopiedBytes ? WindowBytes(file, wanted) : size;
+        !is_long()        ? std::min({6 * stream->run, kMaxUnrequested, rest})
+        : stream->forward ? all.end - record.end
+                          : offset - all.begin;
+    uint64_t bytes = size <= 2 * kMaxCopiedBytes
+                         ? WindowBytes(file, *stream, size + ahead)
+                         : size;
     if (bytes < size + size / 2) bytes = size;
     const Range read = stream->forward ? Range{offset, offset + bytes}
                                        : Range{record.end - bytes, record.end};
-    if (is_long) RequestAfter(file, *stream, read);
+    all.Join(read);
+    if (is_long()) RequestAfter(file, *stream, read);
     if (bytes > size) Fill(file, *stream, read);
     if (!stream->window.Contains(record)) return nullptr;
   }
   return stream->bytes.get() + (offset - stream->window.begin);
 }
 
+const char* BlobWindows::Find(const BlobFileInfo& info, uint64_t offset,
+                              uint64_t size) {
+  Stream* const stream = FindStream(info.number);
+  const Range record = {offset, offset + size};
+  if (stream == nullptr || stream->info.id != info.id ||
+      !stream->window.Contains(record)) {
+    return nullptr;
+  }
+  stream->last_use = ++reads_;
+  Follow(*stream, record);
+  return stream->bytes.get() + (offset - stream->window.begin);
+}
+
 bool BlobWindows::NoteRequest(const BlobReference& reference) {
-  const auto stream =
-      std::ranges::find(streams_, reference.file,
-                        [](const Stream& one) { return one.info.number; });
-  if (stream == streams_.end() || !stream->info.Holds(reference)) return true;
+  Stream* const stream = FindStream(reference.file);
+  if (stream == nullptr || !stream->info.Holds(reference)) return true;
   const Range record = {reference.offset,
                         reference.offset + reference.record_bytes()};
   if (stream->requested.Contains(record)) return false;

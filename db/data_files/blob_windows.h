@@ -17,8 +17,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <vector>
 
+#include "absl/container/flat_hash_map.h"
 #include "lissom/file_system.h"
 #include "table/format/blob_reference.h"
 #include "util/memory/block_cache.h"
@@ -45,9 +45,14 @@ class BlobWindows {
   // caller must read the record, and so gets any error itself.
   const char* Read(const File& file, uint64_t offset, uint64_t size);
 
+  // The same, but only if a window has the record
+  // already. If this returns null, it has noted nothing.
+  const char* Find(const BlobFileInfo& info, uint64_t offset, uint64_t size);
+
   // Notes that the caller will request this record. False: it need not, because
   // that was done before.
   bool NoteRequest(const BlobReference& reference);
+  bool is_long() const { return reads_ - scan_start_ > kShortScan; }
   // Call this at a seek. The scan that follows may be short, so the share of
   // the cache is returned.
   void EndScan() {
@@ -57,6 +62,7 @@ class BlobWindows {
 
  private:
   static constexpr uint64_t kShortScan = 128;  // Values.
+  static constexpr uint64_t kReadsPerSweep = 512;
 
   struct Range {
     uint64_t begin = 0;
@@ -83,15 +89,19 @@ class BlobWindows {
     size_t capacity = 0;
   };
 
-  Stream* StreamOf(const BlobFileInfo& info);
+  Stream* FindStream(uint64_t file);
+  Stream& StreamOf(const BlobFileInfo& info);
+  void ForgetIdleStreams();
   static void Follow(Stream& stream, const Range& record);
   static void RequestAfter(const File& file, Stream& stream, const Range& read);
-  size_t WindowBytes(const File& file, uint64_t wanted);
+  size_t WindowBytes(const File& file, const Stream& own, uint64_t wanted);
   void Fill(const File& file, Stream& stream, const Range& window);
 
-  std::vector<Stream> streams_;
+  Stream shared_;  // The files without a stream of their own take turns in it.
+  absl::flat_hash_map<uint64_t, Stream> streams_;  // By the file's number.
   uint64_t reads_ = 0;
   uint64_t scan_start_ = 0;  // A value of reads_.
+  uint64_t last_sweep_ = 0;  // A value of reads_.
   size_t capacity_ = 0;      // Of all windows.
   CacheReservation share_;
 };

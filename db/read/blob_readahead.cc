@@ -95,7 +95,8 @@ void BlobReadahead::Advance(const Scan& scan, const DataBlockCursor& cursor) {
     source.requested = source.resume = 0;
   }
   source.last = next;
-  source.reads = std::min(source.reads + 1, kMaxValues / 2);
+  const bool looks_far = scan.is_at_adopted && scan.windows.is_long();
+  if (source.reads < (looks_far ? 8 : 1) * kMaxValues / 2) ++source.reads;
   if (next < source.resume || source.requested == count) return;
   source.requested = std::max(source.requested, Request(scan, source, next));
   source.resume = (next + source.requested) / 2;

@@ -5,7 +5,8 @@
 // It takes the references from the current block of the table that leads the
 // merge. So it reads no block itself, but it also requests values that newer
 // entries hide. For each table it looks ahead twice as many values as the scan
-// has read of it, up to kMaxValues and kMaxBytes.
+// has read of it, up to kMaxValues and kMaxBytes. A long scan of adopted WALs
+// looks further, because they may have only a few of its values.
 //
 // Threads: thread-compatible.
 #ifndef LISSOM_DB_READ_BLOB_READAHEAD_H_
@@ -35,6 +36,7 @@ class BlobReadahead {
     const TableReadOptions& options;  // Nothing beyond its bounds is requested.
     BlobWindows& windows;             // What it has requested is left out.
     bool forward = true;
+    bool is_at_adopted = false;  // The last value came from an adopted WAL.
   };
 
   // Call this when the scan has read a value from a file. Forwards `cursor` is

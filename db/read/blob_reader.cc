@@ -78,8 +78,23 @@ bool ShownBlob::IsSample() const {
   return is_slow_step() && IsBlobStepSample(reference_);
 }
 
+// A scan bypasses the cache, unless it repeats one that the cache can hold.
+bool ShownBlob::LoadFromWindows(const BlobReader& reader) {
+  const BlobSet::Entry* const entry = reader.files_.Find(reference_.file);
+  if (entry == nullptr || !entry->file->info().Holds(reference_) ||
+      (has_hit_ && reader.options_.fill_cache &&
+       scanned_bytes_ < entry->file->cache().capacity() / 2)) {
+    return false;
+  }
+  value_ = entry->file->FindInWindows(reference_, windows_, reader.options_);
+  if (is_loaded()) reader.Count({.reference = reference_, .from_file = true});
+  return is_loaded();
+}
+
 absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
                              bool forward) {
+  scanned_bytes_ += reference_.size;
+  if (scanning_ && LoadFromWindows(reader)) return absl::OkStatus();
   BlobRead read = {.reference = reference_,
                    .windows = &windows_,
                    .is_first_scan = is_slow_step() && !has_hit_};
@@ -88,7 +103,8 @@ absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
     windows_ = {};  // The next attempt reads the file again.
     return std::move(read.status);
   }
-  value_ = std::move(read.value);
+  owner_ = std::move(read.value);
+  value_ = owner_->value();
   has_hit_ |= !read.from_file;
   if (!read.from_file) return absl::OkStatus();
   if (!scanning_ || forward_ != forward) {
@@ -104,7 +120,8 @@ absl::Status ShownBlob::Load(const BlobReader& reader, EntryCursor* scan,
                      .order = reader.order_,
                      .options = reader.options_,
                      .windows = windows_,
-                     .forward = forward},
+                     .forward = forward,
+                     .is_at_adopted = reference_.checksum.has_value()},
                     *cursor);
   }
   return absl::OkStatus();

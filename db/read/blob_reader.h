@@ -70,12 +70,15 @@ class ShownBlob {
     Release();
     return reference_.Decode(stored);
   }
-  void Release() { value_.reset(); }
+  void Release() {
+    value_ = {};
+    owner_.reset();
+  }
   ExpiryTime expiry() const {
     return reference_.expiry == 0 ? kNeverExpires : reference_.expiry;
   }
   uint64_t file() const { return reference_.file; }
-  bool is_loaded() const { return static_cast<bool>(value_); }
+  bool is_loaded() const { return !value_.empty(); }
   // If `scan` is not null, the values that come next in it are requested, from
   // the second value on that is not in the cache. Requires: `forward` is the
   // direction of its last move.
@@ -85,21 +88,23 @@ class ShownBlob {
   // Call this at a seek, after which the iterator may read only one value.
   void EndScan() {
     scanning_ = has_hit_ = false;
+    scanned_bytes_ = 0;
     windows_.EndScan();
   }
   // Empty until it is loaded.
-  std::string_view value() const {
-    return value_ ? value_->value() : std::string_view();
-  }
+  std::string_view value() const { return value_; }
 
  private:
   // Is this a step of a scan that would be much quicker in a table?
   bool is_slow_step() const { return scanning_ && reference_.size < 16 << 10; }
+  bool LoadFromWindows(const BlobReader& reader);
 
   BlobReference reference_;
-  Ref<const BlobValue> value_ = nullptr;
-  bool scanning_ = false;  // A value came from a file since EndScan.
-  bool forward_ = true;    // The direction at that value.
+  std::string_view value_;  // In owner_, or else in windows_.
+  Ref<const BlobValue> owner_ = nullptr;
+  uint64_t scanned_bytes_ = 0;  // Since EndScan.
+  bool scanning_ = false;       // A value came from a file since EndScan.
+  bool forward_ = true;         // The direction at that value.
   // A value came from the cache since EndScan. A scan of small values caches
   // only its first one, so this shows that they are read a second time.
   bool has_hit_ = false;

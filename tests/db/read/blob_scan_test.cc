@@ -168,14 +168,61 @@ TEST_F(BlobScan, ReadsAheadInEachOf32FilesWithinItsMemory) {
   EXPECT_LE(counts.max_buffered, size_t{96} << 10);
 }
 
+TEST_F(BlobScan, ReadsAheadInEachOfHundredsOfFiles) {
+  constexpr size_t kKeys = 40'000;
+  Load(kKeys, 300, 1000);
+  EXPECT_LT(Scan(0, kKeys).requests, kKeys / 8);
+}
+
+TEST_F(BlobScan, ALongScanBypassesTheCacheUnlessItIsRepeatedAndFits) {
+  constexpr size_t kKeys = 10'000;
+  const auto lookups = [this] {
+    const Metrics metrics = db_->GetMetrics();
+    return metrics.block_cache_hits + metrics.block_cache_misses;
+  };
+  Load(kKeys, 1, 1000);
+  Scan(0, kKeys, true, {});
+  EXPECT_LT(lookups(), kKeys / 10);
+  EXPECT_EQ(db_->GetMetrics().blob_bytes_read, kKeys * 1016);
+  Scan(0, kKeys, true, {});
+  EXPECT_EQ(Scan(0, kKeys, true, {}).reads, 0u);
+
+  options_.block_cache_size = size_t{2} << 20;
+  Reopen();
+  for (int pass = 0; pass < 4; ++pass) Scan(0, kKeys, true, {});
+  EXPECT_LT(lookups(), 4 * kKeys / 4);
+}
+
+TEST_F(BlobScan, ALongScanStopsAtACorruptValueInItsWindow) {
+  Load(1000, 1, 1000);
+  auto& files = static_cast<MemoryFileSystem&>(*options_.file_system);
+  const std::string path = "/db/" + db_->GetLiveTables()->at(0).blob_files[0];
+  std::string bytes = files.GetBytes(path).value();
+  bytes[bytes.find(values_[500]) + 7] ^= 1;
+  ASSERT_OK(files.SetBytes(path, bytes));
+  Reopen();
+  const auto it = db_->NewIterator({});
+  size_t count = 0;
+  for (it->SeekToFirst(); it->Valid(); it->Next())
+    ASSERT_TRUE(it->value() == values_[count++]);
+  EXPECT_EQ(count, 500u);
+  EXPECT_TRUE(absl::IsDataLoss(it->status())) << it->status();
+}
+
 TEST_F(BlobScan, AShortRangeReadsNeighboursTogetherAndLittleElse) {
   Load(5000, 1, 1000);
   Scan(1999, 1, true, {});  // Opens the files.
   for (const bool forward : {true, false}) {
     const Disk::Counts counts = Scan(2000, 50, forward);
-    EXPECT_LE(counts.reads, 20u);
+    EXPECT_LE(counts.reads, 8u);
     EXPECT_LE(counts.pages.size() * Disk::kPage, 100'000u);
   }
+}
+
+TEST_F(BlobScan, AShortRangeReadsNeighboursTogetherInEachOfAFewFiles) {
+  Load(5000, 3, 1000);
+  Scan(2000, 60, true, {.fill_cache = false});  // Opens the files.
+  EXPECT_LE(Scan(2000, 60).reads, 20u);
 }
 
 TEST_F(BlobScan, AFileInNoOrderIsNotReadBeyondItsValues) {

@@ -85,6 +85,9 @@ class ReadRequests : public ExpiryWorld {
  protected:
   static constexpr size_t kSize = 300;
   static constexpr uint64_t kRecord = kSize + kBlobFramingBytes;
+  // Such values are too large to be read together with their neighbours.
+  static constexpr size_t kLoneSize = 13'000;
+  static constexpr uint64_t kLoneRecord = kLoneSize + kBlobFramingBytes;
 
   // The keys go to `files` tables and blob files in turn, which are open then.
   void Fill(int keys, int files, size_t size = kSize) {
@@ -146,18 +149,19 @@ TEST_F(ReadRequests, AScanRequestsEachValueOnceBeforeItReadsIt) {
 }
 
 TEST_F(ReadRequests, RequestsOfAScanGrowWithItAndEndAtItsBounds) {
-  Fill(1000, 1);
+  Fill(1000, 1, kLoneSize);
   for (const bool forward : {true, false}) {
     for (const int count : {1, 3, 10, 100}) {
       Walk({}, forward, count);
       const int ahead = std::min(2 * (count - 1), 32);
-      EXPECT_LE(blobs_.requested_bytes, (count - 1 + ahead) * kRecord) << count;
+      EXPECT_LE(blobs_.requested_bytes, (count - 1 + ahead) * kLoneRecord)
+          << count;
     }
     EXPECT_EQ(
         Walk({.iterate_lower_bound = Key(10), .iterate_upper_bound = Key(60)},
              forward),
         50);
-    EXPECT_EQ(blobs_.requested_bytes, 48 * kRecord) << forward;
+    EXPECT_EQ(blobs_.requested_bytes, 48 * kLoneRecord) << forward;
   }
 }
 
@@ -170,7 +174,7 @@ TEST_F(ReadRequests, AScanRequestsAtMostAMebibyteAhead) {
 }
 
 TEST_F(ReadRequests, SeeksAndUnpreparedValuesRequestNoValue) {
-  Fill(100, 1);
+  Fill(100, 1, kLoneSize);
   EXPECT_EQ(Walk({.allow_unprepared_value = true}, /*forward=*/true), 100);
   const auto it = db_->NewIterator({});
   for (int i = 0; i < 100; i += 10) it->Seek(Key(i));
