@@ -53,7 +53,7 @@ void PutAndFlush(PhaseContext& c, uint64_t puts, size_t value_bytes,
 template <size_t kValueBytes, uint64_t kTotalBytes>
 class SizedShape {
  public:
-  // Only values that do not compress are also overwritten.
+  // Only values that do not compress are also read again, and overwritten.
   static Shape Make(std::string name,
                     Shape::Source source = Shape::Source::kNone) {
     Shape shape = {.name = std::move(name),
@@ -66,7 +66,10 @@ class SizedShape {
                    .loaded_records = kValues,
                    .record_bytes = kRandomKeyBytes + kValueBytes};
     if (source == Shape::Source::kNone) {
-      shape.phases.push_back({"overwrite", Overwrite});
+      shape.phases.insert(shape.phases.end(), {{"rescans", Rescans},
+                                               {"later_ranges", Ranges},
+                                               {"later_scan", Scan},
+                                               {"overwrite", Overwrite}});
     }
     return shape;
   }
@@ -92,6 +95,11 @@ class SizedShape {
   }
 
   static void Scan(PhaseContext& c) { c.db.Scan({}); }
+
+  // These scans pay for the merges of blob files.
+  static void Rescans(PhaseContext& c) {
+    for (int i = 0; i < 10; ++i) Scan(c);
+  }
 
   static void Overwrite(PhaseContext& c) {
     PutAndFlush(c, 3 * c.Scaled(kValues), kValueBytes,

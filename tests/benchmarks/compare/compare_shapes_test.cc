@@ -223,7 +223,7 @@ TEST_F(CompareShapesTest, TheDeepTreeHasItsSpeedsAndTheBytesOfEachPass) {
 
 TEST_F(CompareShapesTest, SizedValuesDoNotCompressAndAreOverwrittenThreeTimes) {
   ASSERT_OK(RunServerPart("sized"));
-  ASSERT_EQ(CellsOf(result_, "sized").size(), 15u);
+  ASSERT_EQ(CellsOf(result_, "sized").size(), 24u);
   for (const uint64_t kilobytes : {1, 4, 10}) {
     SCOPED_TRACE(kilobytes);
     const auto sample = [&](const char* phase) {
@@ -235,6 +235,9 @@ TEST_F(CompareShapesTest, SizedValuesDoNotCompressAndAreOverwrittenThreeTimes) {
     EXPECT_EQ(sample("gets").found, values / 2);
     EXPECT_GT(sample("ranges").found, values / 2);
     EXPECT_EQ(sample("scan").found, values);
+    EXPECT_EQ(sample("rescans").found, 10 * values);
+    EXPECT_GT(sample("later_ranges").found, values / 2);
+    EXPECT_EQ(sample("later_scan").found, values);
     EXPECT_EQ(sample("overwrite").operations, 3 * values);
   }
   ASSERT_EQ(result_.amplifications.size(), 12u);

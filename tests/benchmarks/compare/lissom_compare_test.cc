@@ -104,8 +104,8 @@ TEST_F(LissomCompareTest, MeasuresAllEnginesAndWritesAllOutputs) {
   // them need the package index.
   const size_t phases = kinds == 3 ? 18 : 15;
   // The parts `deep`, `cold` and `library` need it too, and so do 8 of the 12
-  // cells of `text`. `writers` has 13 cells, `ycsb` has 7, and `sized` has 15.
-  const size_t servers = (kinds == 3 ? 7 + 9 + 3 + 8 : 0) + 4 + 13 + 7 + 15;
+  // cells of `text`. `writers` has 13 cells, `ycsb` has 7, and `sized` has 24.
+  const size_t servers = (kinds == 3 ? 7 + 9 + 3 + 8 : 0) + 4 + 13 + 7 + 24;
   EXPECT_EQ(result->cells.size(), 34 + phases + servers + 4 * kinds);
   for (const Cell& cell : result->cells) {
     size_t engines = cell.group == "write" || cell.group == "read" ? 5 : 2;
