@@ -3,6 +3,7 @@
 // checks the other rules with real flushes.
 #include "db/output/value_survey.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -67,17 +68,23 @@ class ValueSurvey : public ::testing::Test {
       world_.order(), std::array<Version::Level, Version::kLevels>());
 };
 
-TEST_F(ValueSurvey, SmallValuesAreCopiedOnceAdoptedFilesTakeHalfOfTheMemory) {
+TEST_F(ValueSurvey, SmallValuesAreCopiedAfter2GiBOrHalfOfTheMemory) {
   const uint64_t half = ProcessMemoryLimit(*FileSystem::Posix()) / 2;
-  SetBlobFiles(BlobKind::kAdopted, half - 1);
-  EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
-  SetBlobFiles(BlobKind::kAdopted, half);
-  EXPECT_EQ(PlaceOfValues(), ValuePlace::kAutomaticFile);
-  EXPECT_EQ(PlaceOfValues((32 << 10) - 1), ValuePlace::kAutomaticFile);
-  EXPECT_EQ(PlaceOfValues(32 << 10), ValuePlace::kWal);
-  // Copied values are in the order of their keys, so their files do not count.
-  SetBlobFiles(BlobKind::kAutomatic, half);
-  EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
+  for (const bool has_huge_tables : {false, true}) {
+    if (has_huge_tables) options_.target_file_size_base = half;
+    const uint64_t limit =
+        has_huge_tables ? half : std::min<uint64_t>(half, 2048 * kMiB);
+    SetBlobFiles(BlobKind::kAdopted, limit - 1);
+    EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
+    SetBlobFiles(BlobKind::kAdopted, limit);
+    EXPECT_EQ(PlaceOfValues(), ValuePlace::kAutomaticFile);
+    EXPECT_EQ(PlaceOfValues((32 << 10) - 1), ValuePlace::kAutomaticFile);
+    EXPECT_EQ(PlaceOfValues(32 << 10), ValuePlace::kWal);
+    // Copied values are in the order of their keys, so their files do not
+    // count.
+    SetBlobFiles(BlobKind::kAutomatic, limit);
+    EXPECT_EQ(PlaceOfValues(), ValuePlace::kWal);
+  }
 }
 
 }  // namespace
