@@ -695,9 +695,11 @@ TEST_F(WritePathTest, AWriteThatNeedsANewFeatureJoinsNoGroup) {
   };
   Start();
   const WriteBatch batch = Puts({"a"});
-  WriteRequest request = RequestOf(batch);
-  request.features = kRangeDeletes;
-  const Call special = [&] { return Write(request); };
+  const Call special = [&] {
+    WriteRequest request = RequestOf(batch);
+    request.features = kRangeDeletes;
+    return Write(request);
+  };
   EXPECT_THAT(Queued({Writing(batch), special, special, Writing(batch)}),
               Each(absl::OkStatus()));
   EXPECT_EQ(calls, 1);
