@@ -45,8 +45,9 @@ class PackingSteps {
   }
   uint64_t copies() const { return copies_; }
 
-  // Gives the family a packed table.
-  void Pack(size_t f) {
+  // Gives the family a packed table. A flush rightly packs nothing if whole
+  // blocks are much smaller, so this may need other records.
+  void Pack(size_t f, int attempts = 3) {
     draws_.WriteRecords(f);
     ASSERT_OK(db_->Flush({}, db_.families()[f]));
     const auto tables = db_->GetLiveTablesOf(db_.families()[f]);
@@ -60,6 +61,7 @@ class PackingSteps {
       is_packed = true;
       has_blobs = has_blobs || !table.blob_files.empty();
     }
+    if (!is_packed && attempts > 1) return Pack(f, attempts - 1);
     ASSERT_TRUE(is_packed);
     db_.model().NotePacked(f, has_blobs);
   }
