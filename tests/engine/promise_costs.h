@@ -160,7 +160,7 @@ class CostProgram {
   // Loads large values under scattered keys, with flushes of a random size.
   // Then it scans parts of them between restarts, or else deletes a few values
   // at a time and compacts their range.
-  Costs ReadOrEraseLargeValues(bool reads) {
+  Costs ReadOrEraseLargeValues(bool reads, int last_scans = 8) {
     UseSmallTree();
     options_.target_file_size_base = kSmallTableBytes << random_.Uniform(3);
     options_.max_bytes_for_level_base = 4 * options_.target_file_size_base;
@@ -180,7 +180,8 @@ class CostProgram {
       db_ = OpenDb(options_);
       const uint64_t first = random_.Uniform(keys_ - 10);
       if (reads) {
-        for (int i = 0; i < 8; ++i) Scan(first, keys_ >> (5 - round));
+        for (int i = 0; i < (round < 5 ? 8 : last_scans); ++i)
+          Scan(first, keys_ >> (5 - round));
       } else {
         for (uint64_t key = first; key < first + 10; ++key)
           EXPECT_OK(db_->Delete({}, Key(key)));

@@ -160,14 +160,22 @@ TEST(Promises, BlobGarbageIsBoundedHoweverSlowCompactionsAre) {
 
 TEST(Promises, BlobFilesAreFewAndReadsMoveEachValueAtMostOnce) {
   ForEachProgram(Scaled(2), [](const RandomProgram::Plan& plan) {
-    const Costs costs =
-        CostProgram(plan.seed, true).ReadOrEraseLargeValues(/*reads=*/true);
-    EXPECT_LE(costs.blob_files, 64 + 2 * costs.tables);
-    const uint64_t moved = std::accumulate(
-        costs.bytes_moved.begin(), costs.bytes_moved.end(), uint64_t{0});
-    EXPECT_GT(moved, 0u);
+    const auto moved_share = [&plan](int last_scans) {
+      const Costs costs =
+          CostProgram(plan.seed, true)
+              .ReadOrEraseLargeValues(/*reads=*/true, last_scans);
+      EXPECT_LE(costs.blob_files, 64 + 2 * costs.tables);
+      return std::accumulate(costs.bytes_moved.begin(), costs.bytes_moved.end(),
+                             0.0) /
+             static_cast<double>(costs.live_bytes);
+    };
     // Each value has 16 more bytes in its new file.
-    EXPECT_LE(moved, costs.live_bytes * 102 / 100);
+    EXPECT_LE(moved_share(8), 1.02);
+    // So many scans pay for all merges. What the garbage collection has moved
+    // in an upper level may move again when it reaches the last one.
+    const double after_many = moved_share(32);
+    EXPECT_GT(after_many, 0);
+    EXPECT_LE(after_many, 1.15);
   });
 }
 
