@@ -2,14 +2,15 @@
 // alternates between them.
 //
 // It notices from the offsets that the iterator moves through a file, in either
-// direction. Small values that were requested from the file system are then
-// read together, with one call, into the *window* of their file. A long scan
-// also requests the bytes that come next, up to twice as many as it has read
-// there, in pieces of up to kMaxPiece. A file whose values are read in no
-// order, or which the iterator mostly skips, gets neither.
+// direction. Small values are then read together, with one call, into the
+// *window* of their file. A long scan also requests the bytes that come next,
+// up to twice as many as it has read there, in pieces of up to kMaxPiece. A
+// file whose values are read in no order, or which the iterator mostly skips,
+// gets neither.
 //
 // Memory: the windows of an iterator take up to kOwnBytes together. They may
-//   take up to 1 MiB if that can be reserved in the block cache.
+//   take up to 1 MiB if that can be reserved in the block cache. Following
+//   a file takes up to 300 more bytes, for at most 1,024 files.
 // Threads: thread-compatible. It may outlive the database.
 #ifndef LISSOM_DB_DATA_FILES_BLOB_WINDOWS_H_
 #define LISSOM_DB_DATA_FILES_BLOB_WINDOWS_H_
@@ -45,8 +46,8 @@ class BlobWindows {
   // caller must read the record, and so gets any error itself.
   const char* Read(const File& file, uint64_t offset, uint64_t size);
 
-  // The same, but only if a window has the record
-  // already. If this returns null, it has noted nothing.
+  // The same, but only if a window has the record already. If this returns
+  // null, it has noted nothing.
   const char* Find(const BlobFileInfo& info, uint64_t offset, uint64_t size);
 
   // Notes that the caller will request this record. False: it need not, because
